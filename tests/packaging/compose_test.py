@@ -54,10 +54,14 @@ def make_base(root):
         f"apt-get update; apt-get install -y --download-only --no-install-recommends {wanted} {NODE_PACKAGES} /srv/*.deb; rm /srv/*.deb")
 
 
-def build_on_base(name, program, step):
+def build_on_base(name, program, step, libraries=()):
     with tempfile.TemporaryDirectory() as context:
         install(program, context)
-        Path(context, "Dockerfile").write_text(f"FROM debian:12-slim\n{step}\nCOPY {program.name} /usr/local/bin/\n")
+        Path(context, "lib").mkdir()
+        for file in libraries:
+            shutil.copy(file, Path(context, "lib"))
+        Path(context, "Dockerfile").write_text(f"FROM debian:12-slim\n{step}\nCOPY {program.name} /usr/local/bin/\n"
+                                               "COPY lib /usr/local/lib/\nRUN ldconfig\n")
         engine.shell(f"docker build -t {name} {context}")
 
 
@@ -75,7 +79,9 @@ def setUpModule():
     engine.shell("tar -C base -c . | docker import - debian:12-slim; rm -r base", folder)
     build = blocks("docs/container.md", "text", "Build the image")[0].splitlines()[1]
     engine.shell(build.replace("build/packages", str(PACKAGES)), ROOT)
-    build_on_base("simnode", BIN / "simnode", f"RUN apt-get install -y --no-install-recommends {NODE_PACKAGES}")
+    # simnode is in no package, so it gets the compiler's libraries here.
+    of_compiler = re.findall(r"^CONDUCTOR_LIB(?:STDCXX|GCC_S):\w+=(.*)", (BIN.parent / "CMakeCache.txt").read_text(), re.M)
+    build_on_base("simnode", BIN / "simnode", f"RUN apt-get install -y --no-install-recommends {NODE_PACKAGES}", of_compiler)
 
 
 class Project(SteadyCase):
