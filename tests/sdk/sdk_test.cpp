@@ -88,7 +88,7 @@ TEST_CASE("the examples, built outside the tree, pass the suites of the test kit
         const auto ran = run_script("ctest --output-on-failure\n", examples(pair));
         INFO(pair.cxx << ":\n" << ran.output);
         CHECK(ran.code == 0);
-        CHECK(ran.output.find("100% tests passed, 0 tests failed out of 9") != std::string::npos);
+        CHECK(ran.output.contains("100% tests passed out of 9"));
     }
 }
 
@@ -112,7 +112,7 @@ TEST_CASE("the commands of the README lead from an empty folder to a running che
     const auto at = ran.output.find(R"("instance":"free-memory","plugin":"org.example.free-memory")");
     REQUIRE(at != std::string::npos);
     CHECK(ran.output.find(R"("verdict":"healthy")", at) != std::string::npos);
-    CHECK(ran.output.find("100% tests passed, 0 tests failed out of 1") != std::string::npos);
+    CHECK(ran.output.contains("100% tests passed out of 1"));
     const auto listed = ran.output.find("\norg.example.free-memory ");
     REQUIRE(listed != std::string::npos);
     const auto line = ran.output.substr(listed + 1, ran.output.find('\n', listed + 1) - listed - 1);
