@@ -1,5 +1,5 @@
 """The log and `status` name the true cause of a fault, and a sound cluster is quiet."""
-# ctest: COST 140
+# ctest: COST 160
 import json
 import re
 import time
@@ -27,33 +27,34 @@ class Messages(HostsTest):
     def assert_no_warning(self, deed):
         self.assertEqual("\n".join(line for line in self.lines_of(deed) if re.search("lvl=(warn|error|crit)", line)), "")
 
-    def test_transfers_log_no_warning(self):
-        """A transfer that meets a commit is rightly a warning. So each follows a block, long before the next."""
-        hosts = self.cluster(block_ms=2000)
+    def await_a_punctual_block(self):
+        """An operator's transfer that meets a commit is rightly a warning. So each follows a block, long before the next."""
+        for _ in range(2):  # a new leader's first block may be a late one
+            count = len(self.hosts.published())
+            eventually(lambda count=count: len(self.hosts.published()) > count)
 
-        def await_a_punctual_block():
-            for _ in range(2):  # a new leader's first block may be a late one
-                count = len(hosts.published())
-                eventually(lambda count=count: len(hosts.published()) > count)
+    def test_transfers_log_no_warning(self):
+        hosts = self.cluster(block_ms=2000)
 
         def transfer():
             for target in (2, 3, 1):
-                await_a_punctual_block()
+                self.await_a_punctual_block()
                 hosts[1].ctl(f"transfer --to seq-{target}")
                 self.await_soundness()
-            await_a_punctual_block()
+            self.await_a_punctual_block()
             hosts[1].call("conductor_transferLeader")
             self.await_soundness()
         self.expect_steady(elections=4)
         self.assert_no_warning(transfer)
 
     def test_rolling_restarts_log_no_warning(self):
-        hosts = self.cluster()
+        hosts = self.cluster(block_ms=2000)
 
         def restart():
             for drains in (True, False):
                 for host in hosts.all:
                     if drains:
+                        self.await_a_punctual_block()
                         host.ctl("drain")
                     host.stop()
                     time.sleep(1.5)  # as long as a restart may take
