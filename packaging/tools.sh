@@ -86,8 +86,8 @@ add_command() {  # name, what the shell runs before the arguments
   printf '#!/bin/sh\n%s "$@"\n' "$2" | install -D /dev/stdin "$tools/bin/$1"
 }
 
-install_gcc() {
-  local prefix=$tools/gcc platform=linux-aarch64 name
+fetch_gcc() {
+  local prefix=$tools/gcc platform=linux-aarch64
   [ "$(uname -m)" != x86_64 ] || platform=linux-64
   # Without its dependencies the compiler has no C library of its own, and takes the headers and libraries of the system.
   from_conda_forge "$prefix" --no-deps {gcc_impl,gxx_impl,libgcc-devel,libstdcxx-devel}_"$platform=$gcc_build" \
@@ -95,36 +95,29 @@ install_gcc() {
   # The system keeps its own C++ library, so this compiler tells each file where to find the newer one. A plugin must
   # not get that path: it is installed on other hosts, and uses the library of the program that loads it.
   sed -i 's/%{!static:-rpath [^}]*}/%{!shared:&}/' "$prefix"/lib/gcc/*/*/specs
-  for name in cc c++ gcc g++; do
-    add_command $name "exec $prefix/bin/$(uname -m)-conda-linux-gnu-$name --sysroot=/"
-  done
 }
 
-install_other_tool() {  # tool
-  local prefix=$tools/$1 packages commands name defaults=
+# The record is written last, so a download that was interrupted begins anew. The commands are written each time.
+install_tool() {  # tool
+  local prefix=$tools/$1 wanted=${required[$1]} packages commands name defaults='' target='' flags=''
   case $1 in
-    cmake) packages=("cmake>=${required[cmake]}") commands=(cmake ctest cpack) ;;
-    python) packages=("python=${required[python]}" pip) commands=("$python") ;;
+    gcc) wanted="$gcc_build $binutils_build" commands=(cc c++ gcc g++) target=$(uname -m)-conda-linux-gnu- flags=' --sysroot=/' ;;
+    cmake) packages=("cmake>=$wanted") commands=(cmake ctest cpack) ;;
+    python) packages=("python=$wanted" pip) commands=("$python") ;;
     go)
-      packages=("go-nocgo>=${required[go]}") commands=(go gofmt)
+      packages=("go-nocgo>=$wanted") commands=(go gofmt)
       # shellcheck disable=SC2016  # this build of Go would look for the compilers of conda-forge
       defaults='CGO_ENABLED=${CGO_ENABLED:-1} CC=${CC:-gcc} CXX=${CXX:-g++} ' ;;
-    rust) packages=("rust>=${required[rust]}") commands=(cargo cargo-clippy cargo-fmt clippy-driver rustc rustdoc rustfmt) ;;
-    node) packages=("nodejs>=${required[node]}") commands=(node npm) ;;
+    rust) packages=("rust>=$wanted") commands=(cargo cargo-clippy cargo-fmt clippy-driver rustc rustdoc rustfmt) ;;
+    node) packages=("nodejs>=$wanted") commands=(node npm) ;;
   esac
-  from_conda_forge "$prefix" "${packages[@]}"
-  for name in "${commands[@]}"; do add_command "$name" "${defaults}exec $prefix/bin/$name"; done
-}
-
-# The record is written last, so an installation that was interrupted begins anew.
-install_tool() {  # tool
-  local record=$tools/$1/installed wanted=${required[$1]}
-  [ "$1" != gcc ] || wanted="$gcc_build $binutils_build"
-  [ "$(cat "$record" 2>/dev/null)" != "$wanted" ] || return 0
-  printf '\n== installing %s from conda-forge into %s\n' "${tool_name[$1]} ${required[$1]}" "$tools/$1"
-  rm -rf "$record" "${tools:?}/$1"
-  if [ "$1" = gcc ]; then install_gcc; else install_other_tool "$1"; fi
-  echo "$wanted" > "$record"
+  if [ "$(cat "$prefix/installed" 2>/dev/null)" != "$wanted" ]; then
+    printf '\n== installing %s from conda-forge into %s\n' "${tool_name[$1]} ${required[$1]}" "$prefix"
+    rm -rf "$prefix/installed" "${prefix:?}"
+    if [ "$1" = gcc ]; then fetch_gcc; else from_conda_forge "$prefix" "${packages[@]}"; fi
+    echo "$wanted" > "$prefix/installed"
+  fi
+  for name in "${commands[@]}"; do add_command "$name" "${defaults}exec $prefix/bin/$target$name$flags"; done
 }
 
 # conda-forge has no cross compiler of this version, but it has the compiler's libraries for arm64, which clang can use.

@@ -98,6 +98,9 @@ class Dev(Case):
         self.assertRegex(calls, "(?s)cmake>=.*python=")
         self.assertNotIn("gcc_impl", calls)
         self.assertNotIn("micromamba", self.dev("tools", tools=MAKES_TOOLS)[1])
+        shutil.rmtree(self.work / "tools/bin")
+        self.assertNotIn("micromamba", self.dev("tools", tools=MAKES_TOOLS)[1])
+        self.assertIn("new --build", self.dev(tools=MAKES_TOOLS)[1])
 
     def test_the_cure_leaves_a_folder_with_other_files_alone(self):
         (self.work / "tools/bin").mkdir(parents=True)
