@@ -23,7 +23,8 @@ check_source_compiles(CXX "#include <version>
 if(NOT CONDUCTOR_HAS_GCC_16)
   unset(CONDUCTOR_HAS_GCC_16 CACHE)
   message(FATAL_ERROR "conductord needs GCC 16, or clang 22 with the C++ library of GCC 16. ${CMAKE_CXX_COMPILER} is "
-    "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}, and lacks that library. docs/building.md says how to get it.")
+    "${CMAKE_CXX_COMPILER_ID} ${CMAKE_CXX_COMPILER_VERSION}, and lacks that library. docs/building.md says how to get it. "
+    "Then run cmake with --fresh, because it remembers the compiler.")
 endif()
 
 set(CMAKE_CXX_STANDARD 23)
