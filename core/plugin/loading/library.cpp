@@ -92,11 +92,13 @@ Result<std::vector<Descriptor>, ErrorText> read_descriptors(const conductor_entr
 }
 
 // A process has one C++ library, and the packages bring their own, so a newer one on the host would not help.
+// -lgcc adds only the helpers for arithmetic. -static-libgcc would also add a second unwinder, which aborts
+// when glibc ends a thread of the plugin.
 std::string cure_for(std::string_view loader_error) {
     for (const auto* version : {"version `GLIBCXX_", "version `CXXABI_", "version `GCC_"})
         if (loader_error.contains(version))
-            return "; it needs a newer C++ library than this program has loaded. Link it with "
-                   "-static-libstdc++ -static-libgcc, or build it with an older compiler";
+            return "; it needs a newer C++ library than this program has loaded. End its link command with "
+                   "-static-libstdc++ -lgcc, or build it with an older compiler";
     return {};
 }
 
