@@ -90,6 +90,14 @@ class Runtime(PluginHostsTest):
             private.write_text("no library of this daemon")
         self.restart_after(replace, preload=True)
 
+    def test_a_backtrace_does_not_blame_the_plugin_for_the_frames_of_a_replaced_library(self):
+        host = self.restart_after(lambda private: private.unlink(), preload=False)
+        (host.folder / "crash").touch()
+        os.kill(int(children(host)[0].name), signal.SIGKILL)
+        frames = eventually(lambda: re.search(r'backtrace="SIGSEGV: ([^"]+)"', host.log()))[1].split("; ")
+        self.assertEqual(subprocess.check_output(["addr2line", "-fe", *frames[0].split()], text=True).split()[0], "own")
+        self.assertEqual(frames[1].split()[0], str(self.libraries / "load.so"))
+
     def test_a_plugin_that_follows_the_cure_needs_no_new_library_and_can_end_a_thread(self):
         self.assertNotRegex(subprocess.check_output(["readelf", "--version-info", self.built / "cured.so"], text=True), r"GLIBCXX_|CXXABI_|GCC_1\d")
         self.assertRegex(self.text_of("cured.so"), r"^0.5 and \d+ zones$")

@@ -17,12 +17,26 @@ std::array<void*, 32> trace_frames{};
 std::uintptr_t trace_begin = 0;
 std::array<char, PATH_MAX> trace_executable{};
 std::array<char, 900> trace_text{};
+std::size_t objects_at_start = 0;
+
+// A preloaded library may have the name of a descriptor too, but it is no plugin.
+bool was_loaded_at_start(const link_map* object) {
+    std::size_t earlier = 0;
+    while ((object = object->l_prev) != nullptr) ++earlier;
+    return earlier < objects_at_start;
+}
 
 }  // namespace
 
 void prepare_backtrace() {
     void* frame = nullptr;
     ::backtrace(&frame, 1);
+    objects_at_start = 0;
+    const auto count = [](dl_phdr_info*, std::size_t, void*) {
+        ++objects_at_start;
+        return 0;
+    };
+    ::dl_iterate_phdr(count, nullptr);
     [[maybe_unused]] const auto size =
         ::readlink("/proc/self/exe", trace_executable.data(), trace_executable.size() - 1);
 }
@@ -45,7 +59,7 @@ std::string_view backtrace_text(std::string_view loading) noexcept {
         if (::dladdr1(reinterpret_cast<void*>(address), &symbol, &found, RTLD_DL_LINKMAP) == 0) return;
         const auto* object = static_cast<const link_map*>(found);
         std::string_view file{*object->l_name == '\0' ? trace_executable.data() : object->l_name};
-        if (file.starts_with("/proc/")) file = loading;
+        if (file.starts_with("/proc/") && !was_loaded_at_start(object)) file = loading;
         std::array<char, 16> digits{};
         if (size + file.size() + 2 * digits.size() > trace_text.size()) return;
         if (object != previous) {
