@@ -5,6 +5,7 @@ import shutil
 import signal
 import subprocess
 import unittest
+from pathlib import Path
 
 from rig.harness import ROOT
 from rig.hosts import PRODUCT, eventually
@@ -97,6 +98,14 @@ class Runtime(PluginHostsTest):
         frames = eventually(lambda: re.search(r'backtrace="SIGSEGV: ([^"]+)"', host.log()))[1].split("; ")
         self.assertEqual(subprocess.check_output(["addr2line", "-fe", *frames[0].split()], text=True).split()[0], "own")
         self.assertEqual(frames[1].split()[0], str(self.libraries / "load.so"))
+
+    def test_a_plugin_has_the_time_zones_of_the_host(self):
+        zones = Path("/usr/share/zoneinfo/tzdata.zi")
+        if not zones.exists():
+            self.skipTest("tzdata is not installed")
+        expected = f"0.5 and {zones.read_text().count('\nZ ')} zones"
+        self.assertEqual(self.text_of("plain.so"), expected)
+        self.assertIn(expected, self.hosts[1].ctl(f"plugin try {self.libraries}/plain.so", None).text)
 
     def test_a_plugin_that_follows_the_cure_needs_no_new_library_and_can_end_a_thread(self):
         self.assertNotRegex(subprocess.check_output(["readelf", "--version-info", self.built / "cured.so"], text=True), r"GLIBCXX_|CXXABI_|GCC_1\d")

@@ -14,6 +14,14 @@
 #include "core/plugin/process/crash.hpp"
 #include "core/plugin/process/process_guard.hpp"
 
+// The hook by which libstdc++ finds the time zones. That of conda-forge would look beside the library, and then
+// give plugins the rules that are compiled into it, without the host's updates.
+namespace __gnu_cxx {  // NOLINT(bugprone-reserved-identifier): the manual of libstdc++ prescribes the name
+[[gnu::visibility("default")]] const char* zoneinfo_dir_override() {
+    return "/usr/share/zoneinfo";
+}
+}  // namespace __gnu_cxx
+
 namespace conductor::plugin {
 namespace {
 
