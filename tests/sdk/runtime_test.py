@@ -44,8 +44,7 @@ class Runtime(PluginHostsTest):
         host = self.alone()
         self.install(self.built / library)
         self.reload(host, TABLE.replace("org.example.load", "org.example.runtime"))
-        check = eventually(lambda: (check := self.check(host, "mine")) and (check.get("detail") or check.get("error")) and check)
-        return check.get("error") or check["detail"]
+        return eventually(lambda: re.search(".* zones", self.check(host, "mine").get("detail") or ""))[0]
 
     def library(self, path, source, *flags):
         (self.work / "source.c").write_text(source)
