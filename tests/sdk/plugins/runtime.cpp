@@ -16,7 +16,7 @@ struct Runtime final : conductor::HealthCheck {
     conductor::Finding judge(const conductor_call&) override {
         // glibc unwinds this thread with the shared libgcc_s, through a frame that has a destructor.
         std::thread{[] {
-            const std::string destroyed(100, 'x');
+            [[maybe_unused]] const std::string destroyed(100, 'x');
             ::pthread_exit(nullptr);
         }}.join();
         const auto zones = std::chrono::get_tzdb().zones.size();
