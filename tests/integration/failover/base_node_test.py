@@ -60,7 +60,10 @@ class BaseNode(HostsTest):
     def test_a_stuck_node_is_not_started_and_its_restart_frees_it(self):
         hosts = self.cluster()
         stuck, *others = hosts.roles()
+        stuck.sim("stall", True)  # a commit that the kill interrupts may be stored, and its block is no rival
+        eventually(lambda: not stuck.sim("status")["committing"])
         stuck.kill()
+        stuck.sim("stall", False)
         eventually(lambda: stuck.sim("status")["commits_failed"] > 0)
         self.await_block_from(*others)
         stuck.start()
