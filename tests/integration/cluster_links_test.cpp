@@ -114,23 +114,24 @@ TEST_CASE("a leader that was frozen for ten seconds denies leadership from its f
         cluster.commit(20);
         claim_parent(cluster.sites.at(old).node, small_block(3'000'000));
 
-        // These requests wait in its sockets until it continues. All offer one block, because of two numbers
-        // the lower one could be refused as a rival.
+        // These requests wait in its sockets until it continues. Only one is a commit, because a second
+        // would replace it while the node is asked for the parent.
         std::vector<std::string> answers(20);
+        constexpr std::size_t commit = 1;
         std::vector<std::thread> callers;
         for (std::size_t i = 0; i < answers.size(); ++i)
             callers.emplace_back([&, i] {
                 const auto client = frozen.client(20s);
                 CommitAccount unacknowledged;
-                answers[i] = i % 2 == 0 ? rpc_call(*client, "conductor_leader")
-                                        : unacknowledged.commit(*client, small_block(3'000'000));
+                answers[i] = i != commit ? rpc_call(*client, "conductor_leader")
+                                         : unacknowledged.commit(*client, small_block(3'000'000));
             });
         std::this_thread::sleep_for(10s);
         frozen.process().signal(SIGCONT);
         for (auto& thread : callers) thread.join();
         for (std::size_t i = 0; i < answers.size(); ++i) {
             INFO(answers[i]);
-            if (i % 2 == 0)
+            if (i != commit)
                 REQUIRE(answers[i].find("\"result\":false") != std::string::npos);
             else
                 REQUIRE(answers[i].find("leader") != std::string::npos);

@@ -110,6 +110,7 @@ TEST_CASE("storage.retain-bytes bounds the disk usage, and the head survives SIG
     INFO("most bytes on disk: " << most);
 
     daemon.process().kill_hard();
+    daemon.set("OP_CONDUCTOR_COMMIT_ON_SIBLING", "refuse");
     daemon.start();
     REQUIRE(daemon.leads());
     const auto again = daemon.client();

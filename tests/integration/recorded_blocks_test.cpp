@@ -73,12 +73,13 @@ TEST_CASE("recorded blocks are acknowledged as JSON and as SSZ, and survive a SI
 
     REQUIRE(account.commit(*daemon.client(), recorded_at(++number)) == "");
     const auto newest = commit_until_killed(daemon, account, number);
+    daemon.set("OP_CONDUCTOR_COMMIT_ON_SIBLING", "refuse");
     daemon.start();
     REQUIRE(daemon.leads());
     // The refusal shows that the daemon has recovered the newest acknowledged block.
     CHECK_THAT(account.commit(*daemon.client(), sibling_of(recorded_at(newest))),
                Catch::Contains("conflicting payload at head"));
-    for (number = newest + 10; number < newest + 20; ++number)
+    for (number = newest + 1; number < newest + 20; ++number)
         REQUIRE(account.commit(*daemon.client(), recorded_at(number)) == "");
     CHECK(daemon.stop() == 0);
     CHECK(compare_log(daemon.store(), account) == "");

@@ -26,6 +26,9 @@ void ConductorDaemon::start() {
         {"OP_CONDUCTOR_HEALTHCHECK_MIN_PEER_COUNT", "1"},
         {"OP_CONDUCTOR_LOG_FORMAT", "logfmt"},
     };
+    // Without a node, nobody could confirm the parent of a test's first block.
+    if (!setup_.environment.contains("OP_CONDUCTOR_EXECUTION_RPC"))
+        environment["OP_CONDUCTOR_COMMIT_ON_SIBLING"] = "go";
     for (const auto& [name, value] : setup_.environment) environment[name] = value;
     if (setup_.founds_at_once && !process_ && environment["OP_CONDUCTOR_RAFT_BOOTSTRAP"] == "true")
         environment.try_emplace("OP_CONDUCTOR_RAFT_JOIN", "new");

@@ -45,12 +45,6 @@ ChainLog::ChainLog(boost::asio::io_context& core, const Options& options,
       undecodable_{events.undecodable},
       executor_{core.get_executor()} {}
 
-void ChainLog::commit(payload::Envelope envelope, control::CommitDone done) {
-    boost::asio::post(executor_, [this, envelope = std::move(envelope), done = std::move(done)]() mutable {
-        append(envelope, std::move(done));
-    });
-}
-
 std::optional<control::CommitError> ChainLog::refusal(const payload::Envelope& envelope) const {
     const auto error = check_proposal(envelope.ssz.size() + envelope.unknown_keys.size());
     return error ? std::optional{as_commit_error(*error)} : std::nullopt;

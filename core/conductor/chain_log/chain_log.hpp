@@ -1,6 +1,6 @@
 // The Raft node of a conductor: the generic node loop with the unsafe head as its state machine. It commits
 // payloads, and reads payloads back for a lagging sequencer. The
-// methods of Committer and RaftView are thread-safe. All others run on the core thread.
+// methods of RaftView are thread-safe. All others run on the core thread.
 #pragma once
 
 #include <functional>
@@ -30,16 +30,11 @@ struct ConfirmedHead {
 };
 
 // HeadState is the first base because it must outlive the loop's disk thread.
-class ChainLog final : private HeadState,
-                       public raft_node::NodeLoop,
-                       public control::Committer,
-                       public control::RaftView {
+class ChainLog final : private HeadState, public raft_node::NodeLoop, public control::RaftView {
 public:
     ChainLog(boost::asio::io_context& core, const Options& options, std::unique_ptr<storage::LogStore> store,
              raft_node::Links& links, const Events& events);
 
-    /// As append(), from any thread.
-    void commit(payload::Envelope envelope, control::CommitDone done) override;
     /// Stores the payload without comparing it with the log; member::CommitJudge does that.
     void append(const payload::Envelope& envelope, control::CommitDone done);
     /// Why append() would fail at once.

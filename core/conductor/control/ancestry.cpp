@@ -42,24 +42,29 @@ bool may_supersede(const Head& block, const StoredChain& chain) {
     return !chain.head || block.number > chain.head->number || chain.hash_at(block.number) == block.hash;
 }
 
-// Blocks skip numbers after an override, and after another sequencer has run the chain for a while. Refusing
-// them all would stop a node that an operator has started by hand under a paused leader.
-bool may_skip(const Head& stored, const Answer& node_block, Tristate active) {
-    if (const auto* found = std::get_if<HeadIs>(&node_block)) return found->head == stored;
-    // A node that lacks the number has pruned it, and that will not change.
-    const auto* failed = std::get_if<Failed>(&node_block);
-    if (failed && (failed->kind == FailureKind::not_found || failed->kind == FailureKind::unsupported))
-        return true;
-    // A sequencer offers its block again, and can be asked again then.
-    return active != Tristate::yes;
+bool is_linked(const Link& offered, const StoredChain& chain) {
+    const auto knows = [&](const Head& block) {
+        return chain.head &&
+               ((block.number <= chain.head->number && chain.hash_at(block.number) == block.hash) ||
+                chain.gave_up(block));
+    };
+    const auto number = offered.block.number.value();
+    return number == 0 || knows({BlockNumber{number - 1}, offered.parent}) || knows(offered.block);
 }
 
-// A node commits a block before its engine has it, but it builds only on a block of that engine. Silence proves
-// nothing, and a refusal for it would stop the chain of a slow node.
-bool lacks_parent(const Link& offered, const Answer& node_block) {
-    if (const auto* found = std::get_if<HeadIs>(&node_block)) return found->head.hash != offered.parent;
-    const auto* failed = std::get_if<Failed>(&node_block);
-    return failed != nullptr && failed->kind == FailureKind::not_found;
+Holding holding_of(const BlockHash& hash, const Answer& node_block) {
+    if (const auto* found = std::get_if<HeadIs>(&node_block))
+        return found->head.hash == hash ? Holding::has : Holding::has_another;
+    const auto kind = std::get<Failed>(node_block).kind;
+    if (kind == FailureKind::not_found) return Holding::has_none;
+    return kind == FailureKind::unsupported ? Holding::cannot_tell : Holding::silent;
+}
+
+// Blocks skip numbers after an override, and after another sequencer has run the chain for a while. Refusing
+// them all would stop a node that an operator has started by hand under a paused leader. A node that lacks the
+// number has pruned it, and that will not change. A silent one can be asked again at its next offer.
+bool may_skip(Holding newest) {
+    return newest != Holding::has_another && newest != Holding::silent;
 }
 
 bool has_block(const peer_status::Status& status, const Head& replicated) {

@@ -81,12 +81,21 @@ enum class Descent : std::uint8_t {
 [[nodiscard]] Descent judge_commit(const Link& offered, const StoredChain& chain);
 /// The rule for the newest block of a node that the control loop has compared with the replicated head.
 [[nodiscard]] bool may_supersede(const Head& block, const StoredChain& chain);
-/// Whether a block that skips numbers may be stored. `node_block` is the result of AskBlock for the number of
-/// `stored`, and `active` the last known state of that node.
-[[nodiscard]] bool may_skip(const Head& stored, const Answer& node_block, peer_status::Tristate active);
-/// Whether `node_block`, the result of AskBlock for the number before `offered`, proves that the node lacks the
-/// parent of that block.
-[[nodiscard]] bool lacks_parent(const Link& offered, const Answer& node_block);
+/// Whether the log has, or has given up, the block or its parent. Block 0 counts too, because it has no parent.
+[[nodiscard]] bool is_linked(const Link& offered, const StoredChain& chain);
+
+/// What a node says of a block.
+enum class Holding : std::uint8_t {
+    has,
+    has_another,  ///< of that number
+    has_none,
+    cannot_tell,  ///< its driver reads no blocks
+    silent,       ///< the call has failed
+};
+/// `node_block` is the result of AskBlock for the number of the block with this hash.
+[[nodiscard]] Holding holding_of(const BlockHash& hash, const Answer& node_block);
+/// Whether a block that skips numbers may be stored, by what its node says of the newest stored block.
+[[nodiscard]] bool may_skip(Holding newest);
 
 /// The member's node is known to be at `replicated`, or at a descendant.
 [[nodiscard]] bool has_block(const peer_status::Status& status, const Head& replicated);

@@ -32,8 +32,9 @@ class Committer {
 public:
     virtual ~Committer() = default;
     /// Any thread. `done` runs exactly once on the core thread: with success after a quorum has the payload on
-    /// disk and this member has applied it, or with an error. A loss of leadership ends the wait.
-    virtual void commit(payload::Envelope envelope, CommitDone done) = 0;
+    /// disk and this member has applied it, or with an error. A loss of leadership ends the wait. `caller` is
+    /// the client's `host:port`.
+    virtual void commit(payload::Envelope envelope, std::string caller, CommitDone done) = 0;
 };
 
 struct LeaderView {

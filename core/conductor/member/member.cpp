@@ -88,19 +88,6 @@ OrderKeeper::Dependencies Member::order_dependencies() {
             settings_.policy.witness};
 }
 
-CommitJudge::Dependencies Member::judge_dependencies() {
-    auto& log = ports_.raft;
-    return {[&log] { return log.logged_chain(); },
-            std::bind_front(&RaftPort::refusal, &log),
-            std::bind_front(&RaftPort::append, &log),
-            std::bind_front(&NodeWatch::offered, &watch_),
-            [this](const control::Head& offered, const std::optional<control::Head>& newest) {
-                return loop_.admits(raft().term(), offered, newest);
-            },
-            std::bind_front(&NodeWatch::check_skip, &watch_),
-            std::bind_front(&NodeQueries::read_block, &ports_.node)};
-}
-
 ReorganisationFollower::Dependencies Member::follower_dependencies() {
     return {ports_.clock, ports_.node, ports_.raft, ports_.peers, watch_, *this, [this] { return peers(); }};
 }
@@ -317,17 +304,6 @@ void Member::ask_host_of(const consensus::Sender& candidate, Answered done) {
 }
 
 // ---- the node -----------------------------------------------------------------------------------------------
-
-void Member::commit(payload::Envelope envelope, control::CommitDone done) {
-    ports_.clock.post([this, envelope = std::move(envelope), done = std::move(done)] {
-        loop_.commit_offered();
-        const auto ended = [this, done](const Result<void, control::CommitError>& stored) {
-            if (!stored) note_refusal({stored.error().text});
-            done(stored);
-        };
-        settings_.refuse_rivals ? judge_.commit(envelope, ended) : ports_.raft.append(envelope, ended);
-    });
-}
 
 // Once the shutdown has begun no call is made. The next process finds the saved order and continues.
 void Member::stop_node(const NodeQueries::StopConfirmed& done) {

@@ -103,7 +103,7 @@ public:
 
     // ---- calls of the node; any thread ----
     /// Only after open().
-    void commit(payload::Envelope envelope, control::CommitDone done) override;
+    void commit(payload::Envelope envelope, std::string caller, control::CommitDone done) override;
     /// The RPC server has refused a commit for the address of its caller, or else for its credential.
     void caller_refused(std::string error, bool for_address);
     /// `conductor_leader` must answer `false` although this member leads.
@@ -142,7 +142,6 @@ public:
 private:
     [[nodiscard]] control::ControlLoop::Dependencies loop_dependencies();
     [[nodiscard]] OrderKeeper::Dependencies order_dependencies();
-    [[nodiscard]] CommitJudge::Dependencies judge_dependencies();
     [[nodiscard]] ReorganisationFollower::Dependencies follower_dependencies();
     [[nodiscard]] bool raft_runs() const { return open_ && ports_.raft.runs(); }
     [[nodiscard]] control::StoredChain applied_chain() const;
@@ -165,6 +164,10 @@ private:
     [[nodiscard]] std::string missing_at_node() const;
     void save_history();
     void update_fast_failover(const peer_status::View& view);
+
+    // member_commits.cpp
+    [[nodiscard]] CommitJudge::Dependencies judge_dependencies();
+    [[nodiscard]] std::string stray_caller() const;
 
     // member_waits.cpp
     void note_wait();
@@ -232,6 +235,12 @@ private:
     std::optional<control::WaitReason> last_wait_, logged_wait_;
     report::RefusedCommit refused_commit_;
     Instant refusal_counts_until_{};
+    /// The offers whose parent the node has denied, without a long gap between them.
+    struct Denied {
+        std::string caller;  ///< of the last one
+        Instant first, last;
+    };
+    std::optional<Denied> denied_;
     std::atomic<bool> posts_refusal_{false};
     std::optional<control::NodeTraits> traits_;
     control::GossipEvidence gossip_;

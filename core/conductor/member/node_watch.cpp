@@ -35,12 +35,6 @@ void NodeWatch::offered(bool rival) {
     look([] {});  // the rival may be the first block after a reorganisation
 }
 
-void NodeWatch::check_skip(const control::Head& stored, std::function<void(bool)> done) {
-    deps_.node.read_block(stored.number, [this, stored, done = std::move(done)](const control::Answer& block) {
-        done(control::may_skip(stored, block, deps_.loop.policy().situation().sequencer.active()));
-    });
-}
-
 void NodeWatch::glance(std::function<void()> done) {
     glances_.push_back(std::move(done));
     if (glances_.size() > 1) return;

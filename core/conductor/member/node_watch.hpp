@@ -43,8 +43,6 @@ public:
     void stored_moved(const control::Head& head);
     /// The node has offered a block to this member, as leader or not.
     void offered(bool rival);
-    /// An offered block skips numbers above `stored`. `done` gets the result of control::may_skip().
-    void check_skip(const control::Head& stored, std::function<void(bool)> done);
 
 private:
     /// The questions to one of the node's two programs.

@@ -344,6 +344,8 @@ struct Report {
     std::optional<WaitReason> waits_for{};  ///< it does not act, or does not start although it leads
     FailedStart start{};
     std::optional<RefusedCommit> refused_commit{};
+    /// The address of a caller that has for a while been committing blocks whose parent its node lacks.
+    std::string stray_caller{};
     bool stop_failed{false};         ///< its conductor has tried in vain to stop the sequencer that still runs
     bool publishes_unstored{false};  ///< this leader's node makes blocks and does not commit them
     std::optional<Block> head{};     ///< newest block of its node

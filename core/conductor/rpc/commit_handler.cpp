@@ -29,7 +29,7 @@ CommitHandler::CommitHandler(control::Committer& committer, RpcObserver& observe
                              Refused refused)
     : committer_{committer}, observer_{observer}, rules_{rules}, refused_{std::move(refused)} {}
 
-asio::awaitable<Answer> CommitHandler::commit(payload::Envelope envelope, CommitVia via) {
+asio::awaitable<Answer> CommitHandler::commit(payload::Envelope envelope, CommitVia via, std::string caller) {
     if (rules_.refuse_bad_hash) {
         const auto checked = payload::judge_block_hash(envelope);
         if (!checked) {
@@ -43,7 +43,7 @@ asio::awaitable<Answer> CommitHandler::commit(payload::Envelope envelope, Commit
     observer_.commit_begins(record.number, record.hash);
     const Pending<Result<void, control::CommitError>> pending{co_await asio::this_coro::executor};
     auto done = [pending](Result<void, control::CommitError> result) { pending.give(std::move(result)); };
-    committer_.commit(std::move(envelope), std::move(done));
+    committer_.commit(std::move(envelope), std::move(caller), std::move(done));
 
     const auto result = co_await pending.wait();
     std::string error;
@@ -61,7 +61,7 @@ asio::awaitable<Answer> CommitHandler::commit(payload::Envelope envelope, Commit
 
 // Errors have Go's order: decoding errors of the first argument, then too many arguments, then an invalid
 // payload.
-asio::awaitable<Answer> CommitHandler::commit_json(Params params) {
+asio::awaitable<Answer> CommitHandler::commit_json(Params params, std::string caller) {
     const auto elements = positional(params, 1);
     if (!elements) co_return elements.error();
     const bool given = !elements->empty() && elements->front().kind != json::Kind::null;
@@ -74,17 +74,17 @@ asio::awaitable<Answer> CommitHandler::commit_json(Params params) {
     auto envelope = payload::envelope_from_json(elements->front().raw, rules_.strictness);
     if (!envelope) co_return rpc_error(envelope.error());
     observer_.payload_transcoded(now() - started);
-    co_return co_await commit(std::move(*envelope), CommitVia::json);
+    co_return co_await commit(std::move(*envelope), CommitVia::json, std::move(caller));
 }
 
-asio::awaitable<Answer> CommitHandler::commit_ssz(Bytes ssz) {
+asio::awaitable<Answer> CommitHandler::commit_ssz(Bytes ssz, std::string caller) {
     auto envelope = payload::envelope_from_ssz(std::move(ssz));
     if (!envelope) {
         refused_(PayloadFault::unknown_layout, "a binary commit: " + envelope.error().precise);
         co_return application_error("invalid ssz payload: " + envelope.error().text);
     }
     observer_.payload_transcoded(Duration{});
-    co_return co_await commit(std::move(*envelope), CommitVia::binary);
+    co_return co_await commit(std::move(*envelope), CommitVia::binary, std::move(caller));
 }
 
 }  // namespace conductor::rpc

@@ -35,14 +35,14 @@ public:
 
     /// Stores the envelope on a quorum and returns `null`. The caller sets the timeout; a commit that timed out
     /// may still succeed. Fails with `failed to apply payload envelope…`, or with −32602 for a wrong block
-    /// hash.
-    boost::asio::awaitable<Answer> commit(payload::Envelope envelope, CommitVia via);
+    /// hash. `caller`, here and below, is the client's `host:port`.
+    boost::asio::awaitable<Answer> commit(payload::Envelope envelope, CommitVia via, std::string caller);
 
     /// Serves `conductor_commitUnsafePayload` with the exact decoder.
-    boost::asio::awaitable<Answer> commit_json(Params params);
+    boost::asio::awaitable<Answer> commit_json(Params params, std::string caller);
 
     /// Serves `POST /commit-unsafe-payload`. The message of an error is the body of the 500 response.
-    boost::asio::awaitable<Answer> commit_ssz(Bytes ssz);
+    boost::asio::awaitable<Answer> commit_ssz(Bytes ssz, std::string caller);
 
 private:
     control::Committer& committer_;

@@ -51,8 +51,10 @@ void add_read_methods(MethodTable& table, const control::RaftView& cluster, cons
 }
 
 void add_commit_method(MethodTable& table, CommitHandler& commits) {
-    table.add_raw("conductor_commitUnsafePayload", Access::write(auth::Role::node),
-                  [&commits](const Params& params) { return commits.commit_json(params); });
+    table.add_with_caller("conductor_commitUnsafePayload", Access::write(auth::Role::node),
+                          [&commits](const Params& params, const Caller& caller) {
+                              return commits.commit_json(params, std::string{caller.peer});
+                          });
 }
 
 void add_server_methods(MethodTable& table, const std::string& version) {

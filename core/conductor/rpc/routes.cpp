@@ -316,7 +316,7 @@ asio::awaitable<RpcResponse> Routes::answer_fast_commit(std::string id, payload:
     record.peer = request.peer;
     record.is_write = true;
     record.params_bytes = request.body.buffer().size();
-    auto storing = parts_.commits.commit(std::move(envelope), CommitVia::json);
+    auto storing = parts_.commits.commit(std::move(envelope), CommitVia::json, std::string{request.peer});
     const auto stored = co_await within(request.answer_by - now(), std::move(storing));
     auto answer = dispatcher_.respond(record, stored, started);
     answer.end_line();
@@ -341,7 +341,7 @@ asio::awaitable<http::HttpResponse> Routes::answer_binary(http::HttpRequest& req
     }
     if (request.body.buffer().size() == 0) co_return http::text_response(400, "empty payload");
 
-    auto storing = parts_.commits.commit_ssz(request.body.into_bytes());
+    auto storing = parts_.commits.commit_ssz(request.body.into_bytes(), std::string{request.peer});
     const auto stored = co_await within(request.answer_by - now(), std::move(storing));
     if (!stored) co_return http::text_response(500, "failed to apply payload envelope: request timed out");
     if (!*stored) co_return http::text_response(500, stored->error().message);

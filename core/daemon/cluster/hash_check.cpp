@@ -20,7 +20,7 @@ HashCheck::~HashCheck() {
     thread_.join();
 }
 
-void HashCheck::commit(payload::Envelope envelope, control::CommitDone done) {
+void HashCheck::commit(payload::Envelope envelope, std::string caller, control::CommitDone done) {
     ++in_flight_;
     auto answered = [this, envelope, done = std::move(done)](Result<void, control::CommitError> result) {
         done(std::move(result));
@@ -29,7 +29,7 @@ void HashCheck::commit(payload::Envelope envelope, control::CommitDone done) {
         const std::lock_guard lock{mutex_};
         enqueue(envelope);
     };
-    next_.commit(std::move(envelope), std::move(answered));
+    next_.commit(std::move(envelope), std::move(caller), std::move(answered));
 }
 
 void HashCheck::check_stored(const payload::Envelope& envelope) {

@@ -30,7 +30,7 @@ public:
     explicit HashCheck(control::Committer& next);
     ~HashCheck() override;
 
-    void commit(payload::Envelope envelope, control::CommitDone done) override;
+    void commit(payload::Envelope envelope, std::string caller, control::CommitDone done) override;
     /// For a payload that another member has stored. Does nothing if it was the last one to be checked.
     void check_stored(const payload::Envelope& envelope);
     [[nodiscard]] Stats stats() const;

@@ -2,8 +2,9 @@
 
 namespace conductor::daemon {
 
-void RaftNodeGate::commit(payload::Envelope envelope, control::CommitDone done) {
-    if (auto* judge = judge_.load()) return judge->commit(std::move(envelope), std::move(done));
+void RaftNodeGate::commit(payload::Envelope envelope, std::string caller, control::CommitDone done) {
+    if (auto* judge = judge_.load())
+        return judge->commit(std::move(envelope), std::move(caller), std::move(done));
     done(control::CommitError{"node is not the leader", false, false});
 }
 

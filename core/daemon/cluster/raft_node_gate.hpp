@@ -22,7 +22,7 @@ public:
     void membership_read() { membership_read_.store(true); }
     [[nodiscard]] bool knows_membership() const { return membership_read_.load(); }
 
-    void commit(payload::Envelope envelope, control::CommitDone done) override;
+    void commit(payload::Envelope envelope, std::string caller, control::CommitDone done) override;
     [[nodiscard]] bool holds_lease() const override;
     [[nodiscard]] control::LeaderView leader() const override;
     [[nodiscard]] control::MembershipView membership() const override;

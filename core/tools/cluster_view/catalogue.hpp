@@ -94,6 +94,7 @@ enum class Explains : std::uint8_t {
     ROW(paused,                "paused",                warning,  member, obstacle, own_lag) \
     ROW(overridden,            "overridden",            warning,  member, obstacle, own_lag) \
     ROW(wrong_chain,           "wrong_chain",           warning,  member, none,     own_lag) \
+    ROW(stray_caller,          "stray_caller",          warning,  member, none,     nothing) \
     ROW(chains_differ,         "chains_differ",         warning,  member, none,     nothing) \
     ROW(shared_node,           "shared_node",           warning,  member, none,     nothing) \
     ROW(unhealthy,             "unhealthy",             warning,  health, gates,    own_lag) \

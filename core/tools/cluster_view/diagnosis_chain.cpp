@@ -303,6 +303,24 @@ bool check_lost_head(Diagnosis& d) {
     return true;
 }
 
+bool check_foreign_log(Diagnosis& d) {
+    if (!log_follows_another_chain(d.cluster)) return false;
+    const auto& report = *d.leader->report;
+    d.add(
+        Severity::stopped, Code::head_lost, d.leader,
+        "The Raft log keeps getting blocks that no member's node builds or has, lately block " +
+            std::to_string(report.stored_head->number) + ". The node of the leader " + d.leader->id +
+            " is at block " + std::to_string(report.head->number) +
+            ", so a sequencer of another chain probably has the URL of this conductor.",
+        {Action::decide,
+         {d.leader->id},
+         {},
+         "Find the node that commits these blocks, and give it the URL of its own conductor. Only if they are "
+         "another chain's, discard them: " +
+             command_for("reset-head", report.head->hash)});
+    return true;
+}
+
 // The blocks come from a silent member's node, or from a sequencer outside the cluster.
 void report_other_sequencer(Diagnosis& d) {
     Advice advice{
@@ -458,7 +476,7 @@ void check_growing_branch(Diagnosis& d) {
 }
 
 void check_chain(Diagnosis& d) {
-    if (leader_refuses_payloads(d)) return check_sequencers(d);
+    if (leader_refuses_payloads(d) || check_foreign_log(d)) return check_sequencers(d);
     // Such a node also lacks the head or refuses its start, and the advice for those would not help.
     if (d.leader != nullptr && !d.leader->report->paused && stands_still(d.cluster, *d.leader->report) &&
         d.cluster.override_producer() == nullptr && check_node_blocker(d, *d.leader, Severity::stopped))

@@ -251,6 +251,21 @@ void check_network_of(Diagnosis& d, const Member& member) {
           {.causes = {difference}});
 }
 
+void check_callers(Diagnosis& d, const Member& member, const Report& report) {
+    // The caller is then the member's own node, and `wrong_chain` has the cause.
+    const bool has_wrong_url =
+        d.cluster.on_other_chain(member) || (!report.wrong_chain.empty() && !report.chain_proven);
+    if (report.stray_caller.empty() || has_wrong_url) return;
+    d.add(Severity::warning, Code::stray_caller, &member,
+          "A caller at " + report.stray_caller + " keeps committing blocks to " + member.id +
+              " whose parent its node lacks. They are refused, so that caller's chain may have stopped.",
+          {Action::configure,
+           {member.id},
+           {},
+           "Find the node that connects from this address, and give it the URL of its own conductor "
+           "(OP_NODE_CONDUCTOR_RPC)."});
+}
+
 void check_pause(Diagnosis& d, const Member& member, const Report& report) {
     if (!report.paused || report.overridden) return;
     const auto reason = report.pause.value_or(Pause{}).reason;
@@ -384,6 +399,7 @@ void check_members(Diagnosis& d) {
         }
         check_membership(d, member, *member.report);
         check_network_of(d, member);
+        check_callers(d, member, *member.report);
         if (!member.listed) continue;
         if (!d.cluster.on_other_chain(member)) check_node(d, member, *member.report);
         check_pause(d, member, *member.report);

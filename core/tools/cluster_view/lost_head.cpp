@@ -5,6 +5,7 @@
 #include "core/lib/base/text.hpp"
 #include "core/tools/cluster_view/fitness.hpp"
 #include "core/tools/cluster_view/history.hpp"
+#include "core/tools/cluster_view/progress.hpp"
 
 namespace conductor::cluster_view {
 
@@ -135,6 +136,23 @@ std::optional<LostHead> lost_head(const Cluster& cluster) {
     const bool may_reset = reason_of(report) == WaitReason::post_failed &&
                            report.head_age_ms.value_or(report.watched_ms.value_or(0)) < node_reset_ms;
     return LostHead{*loss, !may_reset && stands_ms >= patience_ms(report, *loss)};
+}
+
+bool log_follows_another_chain(const Cluster& cluster) {
+    constexpr std::int64_t standstill_ms = 10'000;
+    const auto* leader = cluster.leader();
+    if (leader == nullptr || !leader->report->head || !leader->report->stored_head ||
+        !stores_blocks(cluster, *leader->report))
+        return false;
+    // A member that tells nothing may have the node that builds these blocks.
+    return std::ranges::all_of(cluster.members, [&](const Member& member) {
+        if (!member.listed || member.is_witness()) return true;
+        if (!member.report || !member.report->head) return false;
+        const auto& report = *member.report;
+        return report.sequencing == false && report.fork.branch == Branch::unknown &&
+               report.head->number < leader->report->stored_head->number &&
+               report.head_age_ms.value_or(report.watched_ms.value_or(0)) >= standstill_ms;
+    });
 }
 
 Advice advice_for_lost_head(const Cluster& cluster, HeadLoss loss) {

@@ -27,6 +27,11 @@ struct LostHead {
 /// state. Otherwise the cluster has one leader, and its report has both heads.
 [[nodiscard]] std::optional<LostHead> lost_head(const Cluster& cluster);
 
+/// The log grows, although every node has stood still for 10 s on a block that the log does not link.
+/// op-conductor and `commit.on-sibling=go` let another chain's sequencer do that. If true, the leader's report
+/// has both heads.
+[[nodiscard]] bool log_follows_another_chain(const Cluster& cluster);
+
 /// The member's node has the leader's replicated head, and nothing shows that it would not build on it.
 [[nodiscard]] bool keeps_head(const Cluster& cluster, const Member& member);
 

@@ -38,8 +38,8 @@ class Neighbours(HostsTest):
     def standby(self, blocks=0):
         """A stopped node of another chain."""
         other = self.make_hosts(1, genesis_seed=8)[1]
-        if blocks:
-            other.sim("fork", 0, blocks)
+        for done in range(0, blocks, 250):
+            other.sim("fork", 0, min(250, blocks - done))
         return other
 
     def point(self, host, at):
@@ -94,15 +94,62 @@ class Neighbours(HostsTest):
         start_by_hand(leader)
         self.assert_one_growing_chain()
 
-    def test_a_node_whose_engine_fails_the_question_stores_its_first_block(self):
+    def test_the_first_block_waits_until_the_engine_answers(self):
         hosts = self.make_hosts()
         for host in hosts.all:
             host.start()
         hosts[1].ctl("bootstrap --standby")
         leader = hosts.leader()
-        leader.sim("fault", "el", {"method": "eth_getBlockByNumber", "kind": "nonsense", "status": 503, "times": 0})
+        leader.sim("listener", "el", False)
         start_by_hand(leader)
+        eventually(lambda: leader.sim("status")["commits_failed"] > 0)
+        self.assertIsNone(stored(leader))
+        leader.sim("listener", "el", True)
         self.assert_one_growing_chain()
+
+    def stray(self, blocks, host):
+        """An active sequencer of another chain, which has the URL of that host's conductor."""
+        ours = self.hosts
+        other = self.standby(blocks)
+        self.hosts = ours
+        other.sim("conductor", host.url)
+        other.restart_node(active=True)
+        eventually(lambda: other.sim("status")["commits_failed"] > 0)
+        return other
+
+    def test_a_younger_chain_does_not_stop_the_leaders_sequencer_and_status_names_it(self):
+        hosts = self.make_hosts().bootstrap()
+        leader = hosts.leader()
+        eventually(lambda: stored(leader) > 5)
+        before = commands(leader)
+        self.stray(2, leader)
+        self.assertRegex(self.problem(leader, "stray_caller")["text"], r"A caller at 127\.[\d.]+:\d+ ")
+        self.assertEqual(commands(leader), before)
+        self.assert_one_growing_chain(hosts)
+
+    def test_a_younger_chain_does_not_bar_the_only_ready_standby(self):
+        hosts = self.make_hosts().bootstrap()
+        leader, ready, drained = hosts.roles()
+        leader.ctl(f"drain {drained.id}")
+        eventually(lambda: stored(ready) > 5)
+        other = self.stray(2, ready)
+        eventually(lambda: other.sim("status")["commits_failed"] > 4)
+        self.assertFalse(ready.call("conductor_status")["offersRival"])
+        leader.node.kill()
+        self.await_block_from(ready)
+
+    def test_an_older_chain_stores_no_block_while_the_leaders_engine_is_away(self):
+        hosts = self.make_hosts().bootstrap()
+        leader, *standbys = hosts.roles()
+        for host in standbys:
+            host.call("conductor_pause")
+        other = self.stray(2500, leader)
+        leader.sim("program", "el", "dead")
+        refusals = other.sim("status")["commits_failed"]
+        eventually(lambda: other.sim("status")["commits_failed"] > refusals + 4 or stored(leader) > 2500)
+        leader.sim("program", "el", "running")
+        self.assertLess(stored(leader), 2500)
+        self.await_block_from(leader)
 
     def test_a_block_on_top_of_derived_blocks_is_stored(self):
         hosts = self.make_hosts().bootstrap()

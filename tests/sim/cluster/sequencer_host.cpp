@@ -87,7 +87,8 @@ SequencerHost::SequencerHost(Environment& env, Node& node)
         return conductor_ && conductor_->admits(term, offered, newest);
     };
     node.check_skip = [this](const control::Head& newest) {
-        return control::may_skip(newest, answer_of(control::AskBlock{newest.number}, {}), control::Active::yes);
+        return control::may_skip(
+            control::holding_of(newest.hash, answer_of(control::AskBlock{newest.number}, {})));
     };
 }
 

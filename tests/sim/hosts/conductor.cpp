@@ -114,8 +114,9 @@ void Conductor::probe_node() {
 
 void Conductor::commit(const payload::Envelope& block, const Respond<bool>& respond) {
     if (!raft_.runs()) return respond(false);
-    member_.commit(
-        block, [respond](const Result<void, control::CommitError>& stored) { respond(stored.has_value()); });
+    member_.commit(block, "127.0.0.1:40000", [respond](const Result<void, control::CommitError>& stored) {
+        respond(stored.has_value());
+    });
 }
 
 // The daemon adds its settings to a report. Without this one the diagnosis assumes the packaged value.

@@ -113,8 +113,8 @@ plant(fork_holds_are_not_saved conductor/member/member.cpp
 plant(fork_override_is_not_restored conductor/member/saved_state.cpp
   [[    return {record(saved_name::overridden),]] [[    if (PLANTED) return {};
     return {record(saved_name::overridden),]])
-plant(fork_commits_pass_unjudged conductor/member/member.cpp
-  [[        settings_.refuse_rivals ? judge_]] [[        settings_.refuse_rivals && !PLANTED ? judge_]])
+plant(fork_commits_pass_unjudged conductor/member/member_commits.cpp
+  [[if (settings_.refuse_rivals)]] [[if (settings_.refuse_rivals && !PLANTED)]])
 
 # Gossip would betray the override that each of these faults hides.
 foreach(fault IN ITEMS fork_override_expires_on_a_leader fork_override_ends_after_a_failed_stop

@@ -4,8 +4,10 @@
 #include "core/tools/cluster_view/diagnosis.hpp"
 #include "core/tools/cluster_view/fitness.hpp"
 #include "core/tools/cluster_view/history.hpp"
+#include "core/tools/cluster_view/lost_head.hpp"
 #include "core/tools/cluster_view/status_page.hpp"
 #include "core/tools/cluster_view/status_table.hpp"
+#include "tests/unit/cluster_view/trio.hpp"
 
 using namespace conductor::cluster_view;
 
@@ -218,4 +220,24 @@ TEST_CASE_METHOD(Standstill, "an old safe head points to the batcher", "[advice]
     read_sentences(leader());
     const auto advice = advice_for_health(cluster.members.front());
     CHECK((advice.remark.find("op-batcher") != std::string::npos) == (head == "safe"));
+}
+
+TEST_CASE("a log that follows another chain's sequencer is a stopped chain", "[cluster_view][lost_head]") {
+    Trio trio;
+    trio.idle();
+    for (const char id : {'a', 'b', 'c'}) {
+        trio[id].stored_head = Block{5'000'020, "0x05"};
+        trio[id].stored_head_age_ms = 500;
+        trio[id].head_age_ms = 20'000;
+    }
+    const auto problems = diagnose(trio.cluster);
+    CHECK(chain_state(trio.cluster, problems) == ChainState::stopped);
+    CHECK_THAT(problems.at(0).fix, Catch::EndsWith("conductorctl reset-head 0x01"));
+    SECTION("a silent member may build those blocks") {
+        trio.silent("c");
+    }
+    SECTION("the nodes are only far behind") {
+        trio['b'].fork.branch = Branch::on_chain;
+    }
+    CHECK_FALSE(log_follows_another_chain(trio.cluster));
 }

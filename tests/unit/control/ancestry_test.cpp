@@ -48,15 +48,11 @@ TEST_CASE("only a stored block and a child of the head fit the log", "[control][
 }
 
 TEST_CASE("a block may skip numbers unless the node has another branch or hides it", "[control][ancestry]") {
-    CHECK(lacks_parent({block(12), hash(11)}, HeadIs{rival(11)}));
-    CHECK(lacks_parent({block(12), hash(11)}, Failed{FailureKind::not_found, ""}));
-    CHECK_FALSE(lacks_parent({block(12), hash(11)}, HeadIs{block(11)}));
-    CHECK_FALSE(lacks_parent({block(12), hash(11)}, Failed{FailureKind::timed_out, ""}));
-    CHECK_FALSE(lacks_parent({block(12), hash(11)}, Failed{FailureKind::unsupported, ""}));
-    CHECK(may_skip(block(10), HeadIs{block(10)}, Active::yes));
-    CHECK_FALSE(may_skip(block(10), HeadIs{rival(10)}, Active::no));
-    CHECK_FALSE(may_skip(block(10), Failed{FailureKind::timed_out, ""}, Active::yes));
-    CHECK(may_skip(block(10), Failed{FailureKind::unsupported, ""}, Active::yes));
+    CHECK(may_skip(holding_of(hash(10), HeadIs{block(10)})));
+    CHECK_FALSE(may_skip(holding_of(hash(10), HeadIs{rival(10)})));
+    CHECK_FALSE(may_skip(holding_of(hash(10), Failed{FailureKind::timed_out, ""})));
+    CHECK(may_skip(holding_of(hash(10), Failed{FailureKind::not_found, ""})));
+    CHECK(may_skip(holding_of(hash(10), Failed{FailureKind::unsupported, ""})));
 }
 
 TEST_CASE("a voter that is higher on another branch does not hold up the start", "[control][ancestry]") {

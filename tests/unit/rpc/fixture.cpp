@@ -8,7 +8,7 @@ namespace conductor::rpc::test {
 
 using namespace std::chrono_literals;
 
-void FakeCommitter::commit(payload::Envelope envelope, control::CommitDone done) {
+void FakeCommitter::commit(payload::Envelope envelope, std::string /*caller*/, control::CommitDone done) {
     std::optional<control::CommitError> error;
     {
         const std::lock_guard lock{mutex_};

@@ -24,7 +24,7 @@ namespace conductor::rpc::test {
 /// Records commits and completes them immediately, except after hold_back(true).
 class FakeCommitter final : public control::Committer {
 public:
-    void commit(payload::Envelope envelope, control::CommitDone done) override;
+    void commit(payload::Envelope envelope, std::string caller, control::CommitDone done) override;
     void fail_with(std::optional<control::CommitError> error);
     void hold_back(bool hold) { holding_back_ = hold; }
     /// Completes the commits that were held back.

@@ -19,7 +19,7 @@ using raft_node::test::block;
 namespace {
 
 struct RecordingCommitter final : control::Committer {
-    void commit(payload::Envelope envelope, control::CommitDone done) override {
+    void commit(payload::Envelope envelope, std::string /*caller*/, control::CommitDone done) override {
         numbers.push_back(envelope.number.value());
         if (hold) {
             held = std::move(done);
@@ -68,8 +68,8 @@ TEST_CASE("a payload with a wrong hash is committed and then counted", "[daemon]
     RecordingCommitter committer;
     daemon::HashCheck check{committer};
     int answers = 0;
-    check.commit(valid_block(1), [&](const auto& answer) { answers += answer.has_value() ? 1 : 0; });
-    check.commit(raft_node::test::sibling_of(valid_block(2)),
+    check.commit(valid_block(1), {}, [&](const auto& answer) { answers += answer.has_value() ? 1 : 0; });
+    check.commit(raft_node::test::sibling_of(valid_block(2)), {},
                  [&](const auto& answer) { answers += answer.has_value() ? 1 : 0; });
     CHECK(answers == 2);
     CHECK(committer.numbers == std::vector<std::uint64_t>{1, 2});
@@ -88,7 +88,7 @@ TEST_CASE("a payload with unknown keys is not checked, and ends the report of a 
     CHECK(check.stats().error.starts_with("block 2: payload has bad block hash"));
 
     odd.unknown_keys = Bytes::copy_of(R"({"executionPayload":{"a":1}})");
-    check.commit(odd, [](const auto&) {});
+    check.commit(odd, {}, [](const auto&) {});
     REQUIRE(eventually_checked(check, 2));
     CHECK(check.stats().not_checked == 1);
     CHECK(check.stats().error.empty());
@@ -98,7 +98,7 @@ TEST_CASE("commits pass when the hash check cannot keep up", "[daemon][commit]")
     RecordingCommitter committer;
     daemon::HashCheck check{committer};
     const auto one = valid_block(1);
-    for (int i = 0; i < 200; ++i) check.commit(one, [](const auto&) {});
+    for (int i = 0; i < 200; ++i) check.commit(one, {}, [](const auto&) {});
     CHECK(committer.numbers.size() == 200);
     REQUIRE(eventually_checked(check, 200));
     CHECK(check.stats().wrong == 0);
@@ -108,9 +108,9 @@ TEST_CASE("no payload is hashed while a commit is in progress", "[daemon][commit
     RecordingCommitter committer;
     daemon::HashCheck check{committer};
     committer.hold = true;
-    check.commit(valid_block(1), [](const auto&) {});
+    check.commit(valid_block(1), {}, [](const auto&) {});
     committer.hold = false;
-    check.commit(valid_block(2), [](const auto&) {});
+    check.commit(valid_block(2), {}, [](const auto&) {});
     std::this_thread::sleep_for(100ms);
     CHECK(check.stats().right == 0);
     committer.held({});
@@ -120,7 +120,7 @@ TEST_CASE("no payload is hashed while a commit is in progress", "[daemon][commit
 TEST_CASE("the hashing thread has the lowest priority", "[daemon][commit]") {
     RecordingCommitter committer;
     daemon::HashCheck check{committer};
-    check.commit(valid_block(1), [](const auto&) {});
+    check.commit(valid_block(1), {}, [](const auto&) {});
     REQUIRE(eventually_checked(check, 1));
     CHECK(priorities_of_threads().contains(19));
 }

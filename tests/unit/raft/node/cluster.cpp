@@ -106,7 +106,7 @@ bool Cluster::commit(const payload::Envelope& block) {
         const auto leader_name = leader();
         if (leader_name.empty()) return false;
         const Outcome outcome;
-        at(leader_name).raft_node->commit(block, outcome.done());
+        at(leader_name).raft_node->append(block, outcome.done());
         if (!until([&] { return outcome.arrived(); })) return false;
         if (!outcome.good()) continue;
         acknowledged_.emplace(block.hash, block.number);

@@ -117,7 +117,7 @@ TEST_CASE("entries that only a dead leader had are replaced when it returns", "[
     const Outcome lost;
     REQUIRE(cluster.holds_all(dead));  // the followers may have stored block 1 first
     const auto before = cluster.disk(dead).entries();
-    cluster.at(dead).raft_node->commit(block(100), lost.done());
+    cluster.at(dead).raft_node->append(block(100), lost.done());
     REQUIRE(cluster.until([&] { return cluster.disk(dead).entries() == before + 1; }));
     cluster.kill(dead);
     CHECK(lost.arrived());
@@ -142,7 +142,7 @@ TEST_CASE("a member is added as voter, counts, and is removed again", "[raft_nod
 
     cluster.kill("b");  // a quorum of two needs it
     const Outcome waiting;
-    cluster.at("a").raft_node->commit(block(71), waiting.done());
+    cluster.at("a").raft_node->append(block(71), waiting.done());
     CHECK_FALSE(cluster.until([&] { return waiting.good(); }, 1s));
     cluster.start("b");
     REQUIRE(cluster.commit(block(72)));
@@ -224,7 +224,7 @@ TEST_CASE("a follower whose disk hangs answers heartbeats, but acknowledges noth
         if (id != leader_name && id != slow) cluster.kill(id);
     cluster.disk(slow).hang();
     const Outcome outcome;
-    cluster.at(leader_name).raft_node->commit(block(2), outcome.done());
+    cluster.at(leader_name).raft_node->append(block(2), outcome.done());
     REQUIRE(cluster.until([&] { return cluster.disk(slow).hangs(); }));
 
     CHECK_FALSE(

@@ -97,7 +97,7 @@ struct Node {
 
     Outcome commit(const payload::Envelope& envelope) {
         Outcome outcome;
-        boost::asio::post(core, [this, envelope, done = outcome.done()] { judge.commit(envelope, done); });
+        boost::asio::post(core, [this, envelope, done = outcome.done()] { judge.commit(envelope, {}, done); });
         return outcome;
     }
     std::string committed(const payload::Envelope& envelope) {
@@ -115,13 +115,13 @@ struct Node {
     std::vector<Term> elected;
     int step_downs{0};
     int siblings{0};
-    member::CommitJudge judge{{[this] { return raft_node->logged_chain(); },
-                               [this](const auto& block) { return raft_node->refusal(block); },
-                               [this](const auto& block, const auto& done) { raft_node->append(block, done); },
-                               [this](bool rival) { siblings += rival ? 1 : 0; },
-                               [](const auto&, const auto&) { return true; },
-                               [](const auto&, const auto& done) { done(true); },
-                               [](auto, const auto& done) { done(control::Failed{}); }}};
+    member::CommitJudge judge{
+        {[this] { return raft_node->logged_chain(); },
+         [this](const auto& block) { return raft_node->refusal(block); },
+         [this](const auto& block, const auto& done) { raft_node->append(block, done); },
+         [this](bool rival) { siblings += rival ? 1 : 0; }, [](const auto&, const auto&) { return true; },
+         [](auto, const auto& done) { done(control::Failed{control::FailureKind::unsupported, {}}); },
+         [](const auto&) {}}};
     std::set<LogIndex> unreadable;
     std::optional<storage::StoreError> failure;
     std::optional<ChainLog> raft_node;

@@ -59,7 +59,7 @@ struct ScriptedCluster {
     }
     std::string committed(const payload::Envelope& envelope) {
         const Outcome outcome;
-        raft_node->commit(envelope, outcome.done());
+        raft_node->append(envelope, outcome.done());
         if (!until([&] { return outcome.arrived(); })) return "no answer";
         return outcome.good() ? "ok" : outcome.error().text;
     }
