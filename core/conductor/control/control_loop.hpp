@@ -110,7 +110,7 @@ public:
     /// The time of the last change of the health status; empty before the first result. Core thread.
     [[nodiscard]] std::optional<Instant> health_since() const noexcept { return health_since_; }
     [[nodiscard]] std::optional<Instant> certificates_passed_at() const {
-        return scheduler_.certificates_passed_at();
+        return scheduler_.certificates_passed_at(deps_.core.now());
     }
     [[nodiscard]] bool has_unproven_gate() const { return scheduler_.unproven(deps_.core.now()); }
 

@@ -121,13 +121,13 @@ std::vector<CheckReport> HealthScheduler::report(Instant now) const {
     return reports;
 }
 
-std::optional<Instant> HealthScheduler::certificates_passed_at() const {
+std::optional<Instant> HealthScheduler::certificates_passed_at(Instant now) const {
     std::optional<Instant> oldest;
     for (const auto& check : checks_) {
         const auto* settings = aggregator_.settings_of(check.instance);
-        if (settings == nullptr || !settings->tests_certificate) continue;
-        if (!check.passed_at) return std::nullopt;
-        oldest = std::min(oldest.value_or(Instant::max()), *check.passed_at);
+        if (settings == nullptr || !settings->tests_certificate || settings->role != CheckRole::gate) continue;
+        oldest =
+            std::min(oldest.value_or(Instant::max()), check.passed_at.value_or(now - peer_status::long_ago));
     }
     return oldest;
 }

@@ -69,9 +69,9 @@ public:
     /// The latest time for the next wake().
     [[nodiscard]] Instant next_deadline(Instant now) const;
     [[nodiscard]] std::vector<CheckReport> report(Instant now) const;
-    /// Every check that tests a certificate has passed a run that began then or later. Empty without such a
-    /// check.
-    [[nodiscard]] std::optional<Instant> certificates_passed_at() const;
+    /// Every gate that tests a certificate has passed a run that began then or later. Empty without such a
+    /// gate.
+    [[nodiscard]] std::optional<Instant> certificates_passed_at(Instant now) const;
 
 private:
     struct Running {

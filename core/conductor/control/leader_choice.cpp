@@ -70,11 +70,10 @@ LeaderChoice::Review LeaderChoice::review(const LeaderInputs& in, std::vector<Se
     const auto& s = in.situation;
     const auto node = liveness(in);
     auto own = own_rank(in, node);
-    if (!in.settings.rules.go_table && expects_blocks(in)) import_.review(s, in.node_head, in.node_seen_at);
-    // Until the next block is due, the users lose nothing.
-    const bool hangs = import_.hangs() && expects_blocks(in) && own.continuation == Continuation::ready &&
-                       in.now >= in.watch.next_block_at();
-    if (hangs) own.continuation = Continuation::behind;
+    import_.review(
+        s, in.settings.rules, in.node_head, in.node_seen_at,
+        expects_blocks(in) && own.continuation == Continuation::ready && in.now >= in.watch.next_block_at());
+    if (import_.hangs()) own.continuation = Continuation::behind;
     if (s.health.healthy && health_has_settled(in)) healthy_at_ = in.now;
     const bool fails = !own.passes || node.dead();
     const bool begins_to_fail = fails && !failing_since_;
@@ -96,7 +95,7 @@ LeaderChoice::Review LeaderChoice::review(const LeaderInputs& in, std::vector<Se
                                 .failing_since = failing_since_,
                                 .won_at = by_chance_ ? std::optional{elected_at_} : std::nullopt,
                                 .gossip_lost_in = in.watch.gossip_lost_in(),
-                                .unimported = hangs ? s.head : std::nullopt,
+                                .unimported = import_.hangs() ? s.head : std::nullopt,
                                 .fails_by_certificate = !own.passes && s.health.only_certificates,
                                 .had_turn = in.watch.had_turn()};
         verdict_ = succession_.decide(in.now, facts);

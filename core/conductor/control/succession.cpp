@@ -137,22 +137,32 @@ Verdict while_impaired(const LeaderFacts& facts) {
 }
 
 // If all certificates expire together, only this leader's node still has a connection to the signer. The others
-// notice the expiry up to a check interval later, so a new report is not enough.
-bool has_passed_since(const LeaderFacts& facts, const PeerEntry& row) {
+// notice the expiry up to a check interval later, so a new report is not enough. A member that reports no such
+// gate can never show more, and must not keep a leader whose own signer is dead.
+bool awaits_certificate(const LeaderFacts& facts, const PeerEntry& row) {
     const auto age = row.status.certificates_passed;
-    return age && row.asked_at && *row.asked_at - *age > facts.failing_since;
+    return facts.fails_by_certificate && facts.own.continuation == Continuation::ready && age &&
+           !(row.asked_at && *row.asked_at - *age > facts.failing_since);
+}
+
+// The import may end at any moment, and a transfer to an unfit member would cost more than it. A member that
+// has given up before has shown that its imports are no faster.
+bool relieves_hung_import(const LeaderFacts& facts, const Candidate& member) {
+    const auto& rank = member.rank;
+    return member.row->status.contains == facts.unimported && rank.trusted && rank.passes >= facts.own.passes &&
+           rank.complete >= facts.own.complete;
 }
 
 // This leader may be the only one that can produce, so it gives way only to a member that is ready and better.
 bool outranks(const LeaderFacts& facts, const Candidate& member) {
     const auto& rank = member.rank;
-    if (facts.unimported && member.row->status.contains != facts.unimported) return false;
+    if (facts.unimported && !relieves_hung_import(facts, member)) return false;
     if (facts.own.continuation == Continuation::ready) {
         // Such a member passes by its report, even where the same fault fails this leader's gate.
         if (facts.lacks_builder && member.row->status.health == peer_status::Health::degraded) return false;
-        if (facts.fails_by_certificate && !has_passed_since(facts, *member.row)) return false;
-        // A member that has led in vain must not take away the turn of the only node that may build.
-        if (!rank.trusted && !facts.has_produced) return false;
+        // A member that has led in vain must not take away the turn of the only node that may build. Nor may it
+        // come back after each block of that node.
+        if (!rank.trusted && !(facts.has_produced && member.rested)) return false;
     }
     const bool works = facts.own.continuation == Continuation::ready || facts.has_produced;
     if (works && !facts.own.passes && awaits_report(facts, member)) return false;
@@ -278,7 +288,10 @@ Verdict Succession::while_producing(Instant now, const LeaderFacts& facts) {
         return member.rested && now >= since + (lost_race ? rules_.settle : rules_.priority_wait);
     };
     verdict.successors = grouped(facts.peers, [&](const Candidate& member) {
-        const bool takes_over = !has_failed(facts, *member.row) && outranks(facts, member) && is_due(member);
+        const bool better = !has_failed(facts, *member.row) && outranks(facts, member);
+        const bool unproven = better && awaits_certificate(facts, *member.row);
+        verdict.awaits_certificate = verdict.awaits_certificate || unproven;
+        const bool takes_over = better && !unproven && is_due(member);
         return takes_over ? std::optional{member.order()} : std::nullopt;
     });
     if (!verdict.successors.empty()) verdict.motive = urgent ? Motive::outranked : Motive::planned;

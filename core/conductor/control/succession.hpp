@@ -39,6 +39,7 @@ struct Verdict {
     Motive motive{Motive::none};
     Successors successors{};
     Overdue overdue{Overdue::nothing};  ///< with the motives `gossip` and `slow`
+    bool awaits_certificate{false};     ///< a member would be better if it had passed its certificates anew
 };
 
 struct SuccessionRules {

@@ -115,9 +115,10 @@ TransferPlan plan_transfer(const LeaderInputs& in, const LeaderChoice& choice, c
         if (motive == Motive::overdue && row.status.gave_up) request.had_turns.push_back(row.member.id);
     request.after_commit = motive == Motive::planned && commit_wait(in.settings, s, in.watch);
 
-    const bool gives_up = motive == Motive::overdue || motive == Motive::gossip || motive == Motive::slow;
+    const bool gives_up = motive == Motive::overdue || motive == Motive::gossip || motive == Motive::slow ||
+                          choice.import_hangs();
     const bool reset_has_failed = motive == Motive::overruled && s.overrules_log() && in.starts.failure();
-    return {std::move(request), stop_wait(s, gives_up || choice.liveness(in).dead() || choice.import_hangs()),
+    return {std::move(request), stop_wait(s, gives_up || choice.liveness(in).dead()),
             gives_up || reset_has_failed, explain(in, choice, began_in)};
 }
 

@@ -256,11 +256,8 @@ void Member::poll_sooner() {
 // two seconds to the failover.
 void Member::watch_import(const control::Head& block, Duration delay) {
     const auto lacks_it = [this, block] {
-        const auto& s = loop_.policy().situation();
-        const bool applies = s.acts_as_leader() && s.sequencing() && !s.protections.guards_commits &&
-                             !settings_.policy.rules.go_table;
-        return applies && node().stored_head() == block && node().node_head() &&
-               node().node_head()->number < block.number;
+        return control::ImportWatch::applies(loop_.policy().situation(), settings_.policy.rules) &&
+               node().stored_head() == block && node().node_head() && node().node_head()->number < block.number;
     };
     if (!lacks_it()) return;
     after(delay, [this, block, lacks_it] {

@@ -194,6 +194,7 @@ report::Report Member::full_report(const report::Facts& facts) const {
     out.waits_for = policy.wait_reason(now());
     if (now() < refusal_counts_until_) out.refused_commit = refused_commit_;
     out.stray_caller = stray_caller();
+    out.awaits_certificate = policy.awaits_certificate();
     node().add_details(now(), out);
     if (out.node_blocker.text.empty()) out.node_blocker.text = situation.node_misconfigured;
     out.stop_failed = situation.sequencer.resists_stop();

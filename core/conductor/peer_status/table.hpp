@@ -47,6 +47,9 @@ enum class Continuation : std::uint8_t {
 
 enum class Protocol : std::uint8_t { unknown, go, conductord };
 
+/// The age that a member reports for what has never happened, where no age would mean that it cannot tell.
+inline constexpr Duration long_ago = std::chrono::days{365};
+
 /// Identifies a block.
 struct Head {
     BlockNumber number;
@@ -116,7 +119,7 @@ struct Status {
     std::string peer_id{};                  ///< of its node, in the nodes' gossip network
     std::optional<std::int64_t> unix_ms{};  ///< its wall clock
     ChainIdentity chain{};                  ///< of its node
-    /// So long ago, or later, each of its checks that tests a client certificate has passed.
+    /// So long ago, or later, each of its gates that tests a client certificate has passed. Empty without one.
     std::optional<Duration> certificates_passed{};
     bool chain_proven{false};  ///< that node has had the log's head while it named `chain`
     Term gossip_lost_in{};     ///< when it first gave up in a round of lost gossip; zero outside of one

@@ -346,6 +346,8 @@ struct Report {
     std::optional<RefusedCommit> refused_commit{};
     /// The address of a caller that has for a while been committing blocks whose parent its node lacks.
     std::string stray_caller{};
+    /// It leads although it fails a gate, because no other member has passed its own client certificates since.
+    bool awaits_certificate{false};
     bool stop_failed{false};         ///< its conductor has tried in vain to stop the sequencer that still runs
     bool publishes_unstored{false};  ///< this leader's node makes blocks and does not commit them
     std::optional<Block> head{};     ///< newest block of its node
@@ -433,6 +435,7 @@ struct Report {
         f("chain", chain)("configuredChain", configured_chain)("peerId", peer_id)("linkedPeers", peers.linked);
         f("clocksBehindMs", peers.clock_behind_ms)("freeBytes", disk.free_bytes)("slowFlushMs",
                                                                                  disk.slow_flush_ms);
+        f.unless_empty("awaitsCertificate", awaits_certificate);
     }
     friend bool operator==(const Report&, const Report&) = default;
 };

@@ -215,7 +215,10 @@ void check_node(Diagnosis& d, const Member& member, const Report& report) {
     else if (!report.health.empty() && report.health != Health::healthy && !consequence)
         d.add(Severity::warning, gates.causes.empty() ? Code::stalled : Code::unhealthy, &member,
               "The sequencer of " + id + " is " + report.health.text() +
-                  (report.health_reason.empty() ? "." : ": " + report.health_reason),
+                  (report.health_reason.empty() ? "." : ": " + report.health_reason) +
+                  (report.awaits_certificate ? ". It keeps leadership until another member has passed its own "
+                                               "check with a client certificate, because all may have expired."
+                                             : ""),
               advice_for_health(member), gates);
     // The health check waits longer for a node that hangs.
     else if (report.not_ready.text.empty() && !d.has(Code::no_sequencer, id) &&

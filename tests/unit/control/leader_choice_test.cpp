@@ -38,3 +38,45 @@ TEST_CASE("health in the first seconds of a term does not shorten the block time
     leader.now = start_of_time + 5s;
     CHECK(leader.review().timed_out == settled);
 }
+
+TEST_CASE("only a member with a certificate gate must have passed it since", "[control][leader_choice]") {
+    LeaderFixture leader;
+    leader.situation.health = unhealthy_status(FaultClass::hard);
+    leader.situation.health.only_certificates = true;
+    leader.review();
+    leader.now += 2s;
+    auto& standby = leader.situation.peers.rows[0];
+    standby.asked_at = leader.now;
+    const auto age = GENERATE(as<std::optional<Duration>>{}, std::nullopt, 1s, 3s);
+    standby.status.certificates_passed = age;
+    leader.review();
+    CHECK(leader.choice.verdict().awaits_certificate == (age == 3s));
+    CHECK(leader.choice.verdict().successors.empty() == (age == 3s));
+}
+
+TEST_CASE("a hung import moves leadership only to a member that is no worse, and has not given up",
+          "[control][leader_choice]") {
+    LeaderFixture leader;
+    leader.node_head = BlockNumber{9};
+    auto& standby = leader.situation.peers.rows[0];
+    standby.asked_at = leader.now;
+    standby.status.contains = block(10);
+    standby.status.continuation = peer_status::Continuation::ready;
+    standby.status.health =
+        GENERATE(peer_status::Health::healthy, peer_status::Health::degraded, peer_status::Health::unhealthy);
+    standby.status.gave_up = GENERATE(false, true);
+    leader.now += 3s;
+    auto inputs = leader.inputs();
+    inputs.node_seen_at = leader.now;
+    (void)leader.choice.review(inputs, {});
+    CHECK(leader.choice.import_hangs());
+    CHECK(leader.choice.verdict().successors.empty() ==
+          (standby.status.health != peer_status::Health::healthy || standby.status.gave_up));
+}
+
+TEST_CASE("no blocks of a disputed node stop the block timeout", "[control][leader_choice]") {
+    LeaderFixture leader;
+    leader.node_head = BlockNumber{500};
+    leader.situation.node_chain = NodeChain::disputed;
+    CHECK(expects_blocks(leader.inputs()));
+}
