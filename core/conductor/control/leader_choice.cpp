@@ -54,8 +54,11 @@ bool expects_blocks(const LeaderInputs& in) {
     const auto& s = in.situation;
     if (!s.acts_as_leader() || s.stopping || !s.head) return false;
     // The blocks of an override are published without a commit. A transfer would stop that chain or fork it.
-    if (s.overridden || has_blocks_above_log(in)) return false;
-    return !in.starts.holds_back_any_leader();
+    if (s.overridden) return false;
+    // A neighbour's blocks look the same, and would keep this leader for ever. The next one makes its own
+    // checks.
+    if (s.node_chain == NodeChain::disputed) return true;
+    return !has_blocks_above_log(in) && !in.starts.holds_back_any_leader();
 }
 
 Successors members_that_follow_l1(const LeaderInputs& in) {

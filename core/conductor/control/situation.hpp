@@ -21,6 +21,7 @@ using peer_status::WaitReason;
 enum class NodeChain : std::uint8_t {
     accepted,  ///< also if that cannot be decided
     awaited,   ///< further answers may show that it is foreign
+    disputed,  ///< only on a leader: it acts on the node, but does not trust what the node shows
     foreign,
 };
 

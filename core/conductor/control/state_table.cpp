@@ -52,7 +52,7 @@ std::optional<WaitReason> node_hold_of(const Situation& s) {
 Choice next_action(Instant now, const Situation& s, const LoopRules& rules) {
     const bool foreign = s.node_chain == NodeChain::foreign;
     // A single stop could halt another chain.
-    if (s.node_chain != NodeChain::accepted && !s.owes_stop())
+    if ((foreign || s.node_chain == NodeChain::awaited) && !s.owes_stop())
         return wait_for(foreign ? WaitReason::other_chain : WaitReason::chain_undecided);
     if (!s.leads) return as_follower(now, s, rules);
     if (s.has_successor && s.may_hand_over) return {LoopAction::hand_over};

@@ -103,9 +103,12 @@ std::vector<Line> explain(const LeaderInputs& in, const LeaderChoice& choice, co
 
 TransferPlan plan_transfer(const LeaderInputs& in, const LeaderChoice& choice, const LoopState& began_in) {
     const auto& s = in.situation;
-    const auto& [motive, successors, overdue] = choice.verdict();
-    HandOverRequest request{s.health.healthy ? Cause::policy : Cause::unhealthy,
-                            s.sequencer.active() != Active::no, successors};
+    const auto motive = choice.verdict().motive;
+    const auto& successors = choice.verdict().successors;
+    // The sequencer of a disputed node may be a neighbour's.
+    const bool stops =
+        s.sequencer.active() != Active::no && (s.node_chain != NodeChain::disputed || s.owes_stop());
+    HandOverRequest request{s.health.healthy ? Cause::policy : Cause::unhealthy, stops, successors};
     // Raft takes the first of equal voters, so two broken members would keep leadership between them. Its
     // choice is only the last resort, if no member reports or this node is down.
     const bool blind = std::ranges::none_of(s.peers.rows, &peer_status::PeerEntry::known);

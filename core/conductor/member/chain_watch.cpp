@@ -16,6 +16,7 @@ void ChainWatch::node_asked(const ChainAnswer& answer) {
     profile_ = answer.profile;
     if (!answer.chain && !answer.never_told) return;
     told_ = answer.chain.value_or(told_);
+    if (answer.engine) engine_differs_ = answer.engine->differs_from(told_);
     engine_agrees_ = answer.never_told || (answer.engine && !answer.engine->differs_from(told_));
 }
 
@@ -37,7 +38,8 @@ ChainClaim ChainWatch::claim() const {
     return {chain, chain.agrees_with(proof_)};
 }
 
-NodeChain ChainWatch::judge(Instant now, const peer_status::View& peers, bool log_has_block, bool leads) {
+NodeChain ChainWatch::judge(Instant now, const peer_status::View& peers, bool log_has_block, bool leads,
+                            bool forked) {
     const auto own = claim();
     std::vector<ChainClaim> others;
     bool settled = own.proven, open = false;
@@ -47,15 +49,24 @@ NodeChain ChainWatch::judge(Instant now, const peer_status::View& peers, bool lo
         settled = settled || (row.claim.proven && row.claim.chain.agrees_with(own.chain));
         open = open || !row.asked || (!asked_ && row.claim.chain.known());
     }
-    const auto verdict = judge_chain(own, others, log_has_block, profile_);
+    auto verdict = judge_chain(own, others, log_has_block, profile_);
+    // After a restart of all members, no other one may have spoken yet. Only the proof of another member
+    // outweighs the saved one, because old volumes may serve a new genesis.
+    if (verdict == ChainVerdict::accepted && !settled && proof_.differs_from(own.chain))
+        verdict = ChainVerdict::disputed;
+    // The blocks of a neighbour's engine would look like those of an override, and hold back every start. An
+    // engine may misreport its chain, but beside a fork a wrong guess costs no member that could lead.
+    if (forked && (engine_differs_ || engine_.differs_from(told_.known() ? told_ : proof_)))
+        verdict = ChainVerdict::foreign;
     // An ordinary stop or start waits for no answer that could not change the verdict.
     const bool waits = open && !settled && verdict != ChainVerdict::foreign;
     awaited_since_ = waits ? std::optional{awaited_since_.value_or(now)} : std::nullopt;
     if (verdict == ChainVerdict::foreign) return NodeChain::foreign;
     // A follower's sequencer cannot commit, so the chain loses nothing if that one is left alone. A leader must
     // go on, because only its repair may give any node the head of the log.
-    const bool leaves_alone = verdict == ChainVerdict::disputed && !leads;
-    return leaves_alone || awaits_answer(now) ? NodeChain::awaited : NodeChain::accepted;
+    const bool disputed = verdict == ChainVerdict::disputed;
+    if ((disputed && !leads) || awaits_answer(now)) return NodeChain::awaited;
+    return disputed ? NodeChain::disputed : NodeChain::accepted;
 }
 
 }  // namespace conductor::member

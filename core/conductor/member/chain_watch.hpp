@@ -23,9 +23,10 @@ public:
 
     [[nodiscard]] const peer_status::ChainIdentity& proof() const { return proof_; }
     [[nodiscard]] peer_status::ChainClaim claim() const;
-    /// A leader's verdict is `awaited` for at most control::silence_limit in a row.
+    /// A leader's verdict is `awaited` for at most control::silence_limit in a row. `forked`: the engine is on
+    /// another branch than the log.
     [[nodiscard]] control::NodeChain judge(Instant now, const peer_status::View& peers, bool log_has_block,
-                                           bool leads);
+                                           bool leads, bool forked);
     /// The last verdict waits for a first answer.
     [[nodiscard]] bool awaits_answer(Instant now) const {
         return awaited_since_ && now < *awaited_since_ + control::silence_limit;
@@ -37,7 +38,8 @@ private:
     peer_status::ChainIdentity profile_;
     peer_status::ChainIdentity proof_;
     bool asked_{false};
-    bool engine_agrees_{false};  ///< in the node's last answer
+    bool engine_agrees_{false};   ///< in the node's last answer
+    bool engine_differs_{false};  ///< in the last answer that had the engine's chain
     std::optional<Instant> awaited_since_;
 };
 

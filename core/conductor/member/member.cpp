@@ -171,6 +171,9 @@ void Member::elected(Term term) {
 
 void Member::stepped_down(const consensus::SteppedDown& down) {
     history_.stepped_down(down.term, down.why);
+    // As a follower, the loop must leave such a node alone from its first step on.
+    if (node_chain_ == control::NodeChain::disputed)
+        loop_.chain_judged(node_chain_ = control::NodeChain::awaited);
     loop_.stepped_down(down.term);
 }
 

@@ -129,9 +129,7 @@ public:
     [[nodiscard]] const control::ControlLoop& loop() const { return loop_; }
     [[nodiscard]] const NodeStanding& node() const { return watch_.standing(); }
     [[nodiscard]] const std::optional<control::NodeTraits>& node_traits() const { return traits_; }
-    [[nodiscard]] bool publishes_unstored() const {
-        return reminders_.publishes_unstored() && !has_foreign_node();
-    }
+    [[nodiscard]] bool publishes_unstored() const;
     [[nodiscard]] bool has_foreign_node() const { return node_chain_ == control::NodeChain::foreign; }
     /// The node is foreign, and its sequencer is not one that this conductor must stop.
     [[nodiscard]] bool keeps_off_node() const;

@@ -22,7 +22,8 @@ void Member::judge_chain() {
         ports_.saved.store(saved_name::proven_chain, chain_json(chain_.proof()) + "\n");
     const bool log_has_block = !raft_runs() || ports_.raft.logged_chain().head;
     const bool leads = raft_runs() && raft().role() == consensus::Role::leader;
-    const auto verdict = chain_.judge(now(), peers(), log_has_block, leads);
+    const auto verdict =
+        chain_.judge(now(), peers(), log_has_block, leads, node().standing(now()).forked_at.has_value());
     if (chain_.awaits_answer(now()) && !std::exchange(judges_chain_soon_, true))
         after(awaited_verdict_period, [this] {
             judges_chain_soon_ = false;
@@ -37,6 +38,13 @@ void Member::judge_chain() {
                    "foreign_node"});
     if (before == NodeChain::foreign)
         write_log({control::Level::info, "the node no longer counts as one of another chain", "own_node"});
+}
+
+// A neighbour's sequencer looks the same, and this verdict leads to its stop.
+bool Member::publishes_unstored() const {
+    const bool is_own = node_chain_ == control::NodeChain::accepted ||
+                        (!has_foreign_node() && loop_.policy().situation().owes_stop());
+    return is_own && reminders_.publishes_unstored();
 }
 
 bool Member::keeps_off_node() const {

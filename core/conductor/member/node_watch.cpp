@@ -96,6 +96,8 @@ void NodeWatch::head_lost() {
 }
 
 void NodeWatch::head_read(const control::Link& head) {
+    // Beside a fork the genesis block decides whether the node is foreign, and a proxy may have been corrected.
+    if (genesis_ && passed_on_.forked_at) genesis_tries_ = 1;
     const auto stored = standing_.node_seen(deps_.clock.now(), head, deps_.applied_chain());
     deps_.loop.node_seen({standing_.node_head()->number, deps_.clock.now() - *look_began_});
     if (!stored) return ask_for_evidence(head);
@@ -119,7 +121,7 @@ void NodeWatch::ask_for_evidence(const control::Link& newest) {
         // After a reset, the evidence may be about blocks that the log has given up.
         const bool current = !stored || !chain.head || chain.hash_at(stored->number) == stored->hash;
         if (evidence) seen_at_ = began;
-        if (evidence) read_genesis();
+        read_genesis();
         if (evidence && current) standing_.evidence_read(deps_.clock.now(), newest.block, *evidence, chain);
         const bool stuck = !evidence && evidence.error().kind == control::FailureKind::bad_config;
         if (!evidence) standing_.evidence_failed(stuck ? evidence.error().text : "");

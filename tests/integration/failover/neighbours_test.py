@@ -301,6 +301,64 @@ class Neighbours(HostsTest):
             self.assert_stays(lambda: commands(other) == before, 2)
         self.assert_one_growing_chain()
 
+    def test_a_member_that_restarts_alone_leaves_the_neighbours_sequencer_alone(self):
+        other = self.neighbour()
+        hosts = self.make_hosts().bootstrap()
+        _, wrong, _ = hosts.roles()
+        eventually(lambda: wrong.call("conductor_status")["chainProven"])
+        for host in hosts.all:
+            host.stop()
+        before = commands(other)
+        self.point(wrong, other)
+        wrong.start()
+        eventually(lambda: wrong.call("conductor_status")["waitsFor"] == "chain_undecided")
+        self.assertEqual(commands(other), before)
+
+    def test_a_standby_with_a_neighbours_engine_tells_no_blocks(self):
+        other = self.neighbour()
+        other.sim("fork", 0, 250)
+        hosts = self.make_hosts().bootstrap()
+        leader, wrong, sound = hosts.roles()
+        wrong.stop()
+        wrong.set(EXECUTION_RPC=other.engine_url)
+        wrong.start()
+        self.await_foreign(wrong)
+        self.assertIsNone(wrong.call("conductor_peerStatus")["head"])
+        leader.node.kill()
+        self.await_block_from(sound)
+
+    def test_an_engine_that_once_had_another_genesis_block_may_later_fork(self):
+        def claim(number):
+            standby.sim("claimBlock", number, {"number": number, "hash": "0x" + "ab" * 32, "parentHash": "0x" + "00" * 32, "timestamp": "0x1"})
+
+        _, standby, _ = self.make_hosts().bootstrap().roles()
+        standby.stop()
+        claim("0x0")
+        standby.start()
+        eventually(lambda: "abab" in json.dumps(standby.call("conductor_peerStatus").get("genesis")))
+        claim("0xffffff")  # this ends the claim for block 0
+        standby.sim("fork", 2, 3)
+        self.problem(standby, "forked")
+        eventually(lambda: "abab" not in json.dumps(standby.call("conductor_peerStatus").get("genesis")))
+        self.await_foreign(standby, False)
+
+    def test_a_neighbours_node_does_not_vouch_for_the_first_block(self):
+        other = self.standby(50)
+        hosts = self.make_hosts()
+        for host in hosts.all:
+            host.start()
+        hosts[1].ctl("bootstrap --standby")
+        leader, wrong, _ = hosts.roles()
+        wrong.stop()
+        self.point(wrong, other)
+        wrong.start()
+        self.await_foreign(wrong)
+        leader.call("conductor_transferLeaderToServer", wrong.id, wrong.raft)
+        other.sim("conductor", wrong.url)
+        other.restart_node(active=True)
+        eventually(lambda: other.sim("status")["commits_failed"] > 1 or stored(leader))
+        self.assertIsNone(stored(leader))
+
     def test_a_node_with_other_fork_times_is_still_stopped_and_started(self):
         hosts = self.make_hosts().bootstrap()
         leader, odd, _ = hosts.roles()

@@ -95,7 +95,7 @@ TEST_CASE("a node is proven only beside an engine of its chain, and until it nam
 TEST_CASE("a member waits only for answers that could make its node foreign", "[member][chain]") {
     member::ChainWatch watch;
     const auto verdict = [&](Duration after, std::vector<peer_status::PeerEntry> rows, bool leads = true) {
-        return watch.judge(start + after, {std::move(rows)}, true, leads);
+        return watch.judge(start + after, {std::move(rows)}, true, leads, false);
     };
     CHECK(verdict(0s, {}) == NodeChain::accepted);
     CHECK(verdict(0s, {row({}), row({})}) == NodeChain::accepted);
@@ -104,7 +104,7 @@ TEST_CASE("a member waits only for answers that could make its node foreign", "[
     CHECK(verdict(0s, {row({ours, true}), row({}, false)}) == NodeChain::accepted);
     const std::vector open{row({theirs}), row({}, false)};
     CHECK(verdict(0s, open) == NodeChain::awaited);
-    CHECK(verdict(control::silence_limit, open) == NodeChain::accepted);
+    CHECK(verdict(control::silence_limit, open) == NodeChain::disputed);
     CHECK(verdict(1h, open, false) == NodeChain::awaited);
     CHECK(verdict(1h, {row({theirs, true}), row({})}) == NodeChain::foreign);
 }
@@ -117,4 +117,24 @@ TEST_CASE("the engine names the chain only for a node that does not", "[member][
     CHECK(watch.claim().chain.differs_from(ours));
     watch.node_asked({.chain = ours});
     CHECK(watch.claim().chain == ours);
+}
+
+TEST_CASE("a node that differs from the saved proof is disputed, until another member proves it",
+          "[member][chain]") {
+    member::ChainWatch watch;
+    watch.restore(ours);
+    watch.node_asked({.chain = theirs, .engine = theirs});
+    CHECK(watch.judge(start, {{row({}), row({})}}, true, false, true) == NodeChain::awaited);
+    CHECK(watch.judge(start, {{row({theirs}), row({})}}, true, true, true) == NodeChain::disputed);
+    CHECK(watch.judge(start, {{row({theirs, true}), row({})}}, true, false, false) == NodeChain::accepted);
+}
+
+TEST_CASE("an engine of another chain makes its member foreign only beside a fork", "[member][chain]") {
+    member::ChainWatch watch;
+    watch.node_asked({.chain = ours, .engine = ours});
+    CHECK(watch.judge(start, {}, true, false, true) ==
+          NodeChain::accepted);  // an override has replaced the head
+    watch.node_asked({.chain = ours, .engine = theirs});
+    CHECK(watch.judge(start, {}, true, false, false) == NodeChain::accepted);
+    CHECK(watch.judge(start, {}, true, false, true) == NodeChain::foreign);
 }
