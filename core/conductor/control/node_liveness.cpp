@@ -9,7 +9,11 @@ namespace {
 bool failure_is_confirmed(Instant now, const NodeLiveness::Facts& facts) {
     const auto& s = facts.situation;
     // If a call to a stopped node has failed, that node cannot be started, and a transfer discards nothing.
-    const bool call_failed = facts.start_failed || s.node.silent_since <= now - facts.node_limit;
+    // The question for op-node's status waits behind others, so it can time out although every call is
+    // answered. Only one for the engine's head, or for the sequencer's state, shows that a single call fails.
+    const bool fails_single_calls = s.node.engine_silent || s.sequencer.silent();
+    const bool call_failed =
+        facts.start_failed || (fails_single_calls && s.node.silent_since <= now - facts.node_limit);
     const bool cannot_start = call_failed && s.sequencer.active() != Active::yes;
     return s.node.refuses || s.node_down() || cannot_start;
 }

@@ -161,6 +161,7 @@ void Policy::public_commit_refused(Instant now) {
 // conflicting block.
 void Policy::on(const NodeSeen& event) {
     feed_.node_seen(now_, event);
+    if (event.head) s_.engine_is_slow = event.took >= silence_limit;
     const bool may_repair = settings_.added.repairs_active_node && s_.acts_as_leader() && !s_.overridden;
     const bool came_back_short = s_.sequencing() && s_.node.may_lead() && feed_.node_has_lost_blocks();
     if (may_repair && came_back_short) s_.sibling = true;
@@ -277,6 +278,7 @@ void Policy::on(const StopRequest&) {
 void Policy::on(const Answered& event) {
     const auto ended = calls_.answered(now_, event.call);
     if (!ended) return;
+    if (std::holds_alternative<ActiveIs>(event.answer)) s_.node_is_slow = ended->took >= silence_limit;
     const auto* head = std::get_if<HeadIs>(&event.answer);
     if (head && std::holds_alternative<AskHead>(ended->task)) {
         const auto number = s_.node.own_head(head->head).number;
@@ -542,6 +544,10 @@ std::string Policy::note_stop(const Answer& answer) {
 void Policy::carry_out(StartStep step) {
     for (auto& line : step.lines) log(std::move(line));
     if (const auto* task = std::get_if<Task>(&step.action)) {
+        // A start takes several calls. If the turn ended between them, slow nodes would each be left half
+        // started. A call that fails ends this, and so does a node that is known to be dead.
+        if ((s_.node_is_slow || s_.engine_is_slow) && !term_->starts.failure())
+            watch_.extend_turn(now_ + settings_.node_limit);
         issue(*task);
     } else if (const auto* wait = std::get_if<WaitUntil>(&step.action)) {
         action_ = Starting{wait->when};

@@ -45,7 +45,9 @@ struct Situation {
     HealthStatus health;
     bool health_is_new{false};  ///< the present step has brought the result of a round of checks
     SequencerState sequencer{Active::unknown};
-    Standing node;  ///< stays as it is without AddedRules::judges_ancestry
+    Standing node;               ///< stays as it is without AddedRules::judges_ancestry
+    bool node_is_slow{false};    ///< it has answered the last query, but only after `silence_limit`
+    bool engine_is_slow{false};  ///< the same, for the last head that it has told
     Protections protections;
     bool sibling{false};  ///< it must be repaired: it has offered a conflicting block, or has lost blocks
     std::string node_misconfigured{};  ///< why only an operator can make it tell whether it sequences

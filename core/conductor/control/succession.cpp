@@ -74,15 +74,14 @@ Successors relays(const peer_status::View& peers) {
     return ids.empty() ? Successors{} : Successors{ids};
 }
 
-// All nodes may pause at once, and a transfer would then only discard a block. So a dead node gives way before
-// the end of its turn only to one that has answered since. If it may still be at work, the successor must be
-// ready and answer now: the same fault may reach the hosts one after the other, and no node could then be
-// started.
+// All nodes may pause at once, and a transfer would then only discard a block. So a node that may still be at
+// work gives way before the end of its turn only to one that is ready and answers now: the same fault may reach
+// the hosts one after the other, and no node could then be started. If the failure is certain, a new report is
+// enough, because a slow node would need several calls to answer.
 bool has_answered_since(const LeaderFacts& facts, const Candidate& member) {
     const auto& row = *member.row;
-    const bool ready = member.rank.continuation == Continuation::ready;
-    if (facts.suspected_at && !ready) return false;
-    if (!facts.suspected_at && ready && !awaits_report(facts, member)) return true;
+    if (facts.suspected_at && member.rank.continuation != Continuation::ready) return false;
+    if (!facts.suspected_at && !awaits_report(facts, member)) return true;
     const auto since = facts.suspected_at ? *facts.suspected_at - look_time : facts.dead_since;
     return !since || !row.asked_at || *row.asked_at - row.status.node_seen.value_or(Duration::zero()) >= *since;
 }

@@ -176,6 +176,7 @@ void NodeWatch::pass_on() {
             continue;
         current.silent_since = questions->unanswered_since;
         current.refuses = questions->refused;
+        current.engine_silent = questions == &head_;
     }
     if (std::exchange(passed_on_, current) != current) deps_.loop.node_judged(current);
     if (saved_unstored_ && std::exchange(*saved_unstored_, current.unstored) != current.unstored)

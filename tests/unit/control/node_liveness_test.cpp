@@ -42,3 +42,19 @@ TEST_CASE("a guarded node, or one that was handed its block, needs a confirmed f
     CHECK(liveness.dead());
     CHECK_FALSE(liveness.suspected());
 }
+
+TEST_CASE("a status that times out confirms no failure while single calls are answered",
+          "[control][node_liveness]") {
+    Situation situation;
+    situation.sequencer = SequencerState{Active::no};
+    situation.node.silent_since = start_of_time;
+    const NodeLiveness::Facts facts{situation, start_of_time + 20s, 10s, false, true};
+    CHECK_FALSE(NodeLiveness{start_of_time + 30s, facts}.dead());
+    SECTION("op-node is frozen") {
+        situation.sequencer.query_failed(FailureKind::timed_out);
+    }
+    SECTION("its engine is frozen") {
+        situation.node.engine_silent = true;
+    }
+    CHECK(NodeLiveness{start_of_time + 30s, facts}.dead());
+}
