@@ -73,7 +73,7 @@ std::string Policy::fingerprint(Instant now) const {
                 (row.asked ? "a" : "");
     text += watch_.fingerprint(now) + feed_.fingerprint(now);
     if (term_) {
-        text += term_->choice.fingerprint(now, leader_inputs()) + term_->idle.fingerprint() +
+        text += term_->choice.fingerprint(now, leader_inputs()) + term_->idle.fingerprint(now) +
                 until(now, term_->settle_until);
         if (term_->starts.waived()) text += "w,";
         if (term_->starts.failure()) text += name_of(term_->starts.failure()->why);
@@ -123,8 +123,9 @@ std::string LeaderChoice::fingerprint(Instant now, const LeaderInputs& in) const
            (fitness(in) == Fitness::aged ? "a" : "") + succession_.fingerprint(now);
 }
 
-std::string IdleLeader::fingerprint() const {
-    return std::string{idle_since_election_ ? "Ie" : "I"} + (has_tried_ ? "t," : ",");
+std::string IdleLeader::fingerprint(Instant now) const {
+    const auto waited = idle_since_election_ ? since(now, handed_at_, std::chrono::seconds{3}) : "";
+    return std::string{idle_since_election_ ? "Ie" : "I"} + waited + (has_tried_ ? "t," : ",");
 }
 
 std::string HandOverRun::fingerprint(Instant now) const {

@@ -34,9 +34,9 @@ ControlLoop::~ControlLoop() {
 
 // ---- events -------------------------------------------------------------------------------------------------
 
-void ControlLoop::elected(Term term, bool by_chance) {
+void ControlLoop::elected(Term term, bool by_chance, bool drained) {
     leaves_office_.store(false);
-    role_ = {.leads = true, .term = term, .leader_known = true, .by_chance = by_chance};
+    role_ = {.leads = true, .term = term, .leader_known = true, .by_chance = by_chance, .drained = drained};
     enqueue(role_);
 }
 

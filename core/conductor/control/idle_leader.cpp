@@ -6,6 +6,9 @@ namespace conductor::control {
 
 namespace {
 
+constexpr Duration time_for_script = std::chrono::milliseconds{2500};
+constexpr Duration time_for_answers = std::chrono::milliseconds{500};
+
 // A pause may be meant for the whole cluster. But a member without its node, once it has had time to meet it,
 // is worse than any unknown one.
 bool lacks_its_node(const LeaderInputs& in) {
@@ -40,6 +43,16 @@ IdleLeader::Step IdleLeader::next(const LeaderInputs& in, bool may_transfer) {
     // No operator has asked such a member to stop the chain, so it repeats a transfer that has failed.
     const bool repeats = in.settings.witness || lacks_its_node(in);
     if (!should_give_way(in) || (has_tried_ && !repeats)) return {};
+    // Scripts for op-conductor transfer to a paused member, and then resume it or start its sequencer. They may
+    // also have paused the others just now. So nothing counts that was said before, but no silence prolongs
+    // this.
+    if (handed_at_ && in.situation.paused && !in.settings.witness) {
+        const auto ask_at = *handed_at_ + time_for_script;
+        if (in.now < ask_at) return {.recheck_at = ask_at};
+        if (in.now < ask_at + time_for_answers)
+            return {.needs_answers = !std::exchange(has_asked_, true), .recheck_at = ask_at + time_for_answers};
+    }
+    handed_at_.reset();
     auto successors = successors_of(in);
     if (successors.empty()) {
         if (in.settings.witness || std::exchange(has_warned_, true)) return {};

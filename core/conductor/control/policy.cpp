@@ -52,7 +52,7 @@ void Policy::on(const RoleChanged& event) {
     if (term_ || !event.leads) return;
     s_.leads = true;
     term_ = {{now_, settings_.succession, event.by_chance},
-             IdleLeader{s_.is_idle()},
+             IdleLeader{s_.is_idle(), event.by_chance || event.drained ? std::nullopt : std::optional{now_}},
              SequencerStart{settings_.start}};
     log(role_line(settings_.self, true, s_.term));
     retries_.reset();
@@ -390,9 +390,9 @@ std::optional<Instant> Policy::next_deadline() const {
     if (const auto* transfer = std::get_if<Transferring>(&action_)) consider(transfer->run.next_deadline());
     for (const auto& row : s_.peers.rows) consider(row.expires);
     if (s_.stopping && runs<NoAction>()) consider(retries_.next_try());
+    if (!s_.stopping) consider(recheck_at_);
     if (s_.is_idle() || s_.stopping) return next;
     consider(settles() ? term_->settle_until : retries_.next_try());
-    consider(recheck_at_);
     if (const auto due = feed_.deadline(); due > now_) consider(due);
     if (!term_) return next;
     if (const auto due = watch_.deadline(term_->choice.fitness(leader_inputs())); due > now_) consider(due);
@@ -434,6 +434,9 @@ void Policy::while_idle() {
     if (term_ && runs<NoAction>() && !retries_.waits(now_)) {
         auto step = term_->idle.next(leader_inputs(), now_ >= transfer_allowed_at());
         if (step.line) log(*step.line);
+        if (step.needs_answers) s_.sequencer.make_query_due();
+        out_.poll = step.needs_answers;
+        recheck_at_ = step.recheck_at;
         if (step.repeats) retries_.wait_until(now_ + settings_.settle_limit);
         if (!step.successors.empty()) begin_transfer({Cause::policy, false, step.successors}, {}, true);
     }

@@ -34,6 +34,7 @@ struct RoleChanged {
     Term term;
     bool leader_known{false};  ///< this member or another is known to lead now
     bool by_chance{false};     ///< it has won an election that no leader has asked for
+    bool drained{false};       ///< an operator is about to stop it
 };
 /// The health status after a round of checks, changed or not. It also makes the policy ask whether the node
 /// sequences.

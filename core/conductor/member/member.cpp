@@ -1,5 +1,6 @@
 #include "core/conductor/member/member.hpp"
 
+#include <algorithm>
 #include <utility>
 
 #include "core/conductor/member/saved_state.hpp"
@@ -13,6 +14,7 @@ constexpr Duration tick_period = std::chrono::seconds{1};
 constexpr Duration override_look_period = std::chrono::milliseconds{250};
 constexpr Duration contact_lasts = std::chrono::seconds{2};  // several heartbeats, also on a slow link
 constexpr Duration shortest_poll_pause = std::chrono::milliseconds{250};
+constexpr Duration farewell_limit = std::chrono::seconds{4};  // a shutdown may take 5 s
 
 std::optional<std::string> marker(bool set) {
     return set ? std::optional{std::string{}} : std::nullopt;
@@ -149,7 +151,25 @@ void Member::shut_down(std::function<void()> finished) {
     if (const auto line = control::Reminders::at_shutdown(loop_.policy().situation(), settings_.policy.paused))
         write_log(*line);
     check_reminders();
-    loop_.shut_down(std::move(finished));
+    const auto until =
+        now() + std::min(2 * settings_.peers.poll_interval + 2 * shortest_poll_pause, farewell_limit);
+    loop_.shut_down([this, until, finished = std::move(finished)] { await_end_of_hold(until, finished); });
+}
+
+// The others learn of the end of an override only by their next poll. If this process exited first, they would
+// hold back every start until it returns (docs/design/overrides.md#overrides-of-other-members).
+void Member::await_end_of_hold(Instant until, const std::function<void()>& finished) {
+    const auto holds = [this](const peer_status::PeerEntry& row) {
+        const auto seen = std::ranges::find(row.status.seen_overrides, self_, &peer_status::SeenOverride::id);
+        // Its report may be older than its knowledge of the override.
+        const bool is_outdated =
+            reported_override_at_ && row.asked_at < *reported_override_at_ + shortest_poll_pause;
+        return row.known && (is_outdated || (seen != row.status.seen_overrides.end() && seen->held()));
+    };
+    if (now() >= until || orders_.orders().state().overridden || std::ranges::none_of(peers().rows, holds))
+        return finished();
+    ports_.peers.poll_again();
+    after(shortest_poll_pause, [this, until, finished] { await_end_of_hold(until, finished); });
 }
 
 void Member::stop() {
@@ -165,7 +185,8 @@ void Member::stop() {
 void Member::elected(Term term) {
     led_in_ = term;
     history_.elected(raft().elected_by_transfer(), ports_.raft.logged_chain().head_timestamp_s);
-    loop_.elected(term, !raft().elected_by_transfer());
+    const auto& pause = orders_.orders().state().paused;
+    loop_.elected(term, !raft().elected_by_transfer(), pause && pause->drained);
     if (node_chain_ == control::NodeChain::awaited) after({}, [this] { judge_chain(); });
 }
 

@@ -148,6 +148,7 @@ private:
     void choose_successor(const OperatorMoves::Chosen& done);
     void read_own_head(BlockHash hash, const NodeQueries::PayloadDone& done);
     void hand_over(const ServerId& target);
+    void await_end_of_hold(Instant until, const std::function<void()>& finished);
     void poll_sooner();
     void watch_import(const control::Head& block, Duration delay);
     void create_cluster(const control::OperatorDone& done);
@@ -247,6 +248,7 @@ private:
     std::set<ServerId> fast_failover_peers_;
     std::set<ServerId> guarding_peers_;                       ///< they have reported `guards_commits`
     std::vector<peer_status::SeenOverride> saved_overrides_;  ///< of other members, as last saved
+    std::optional<Instant> reported_override_at_;             ///< its own, to another member
     std::optional<control::Head> stored_at_last_tick_;
     LogIndex committed_at_last_tick_;
     LogIndex committed_before_;  ///< at the tick before that

@@ -63,7 +63,10 @@ void Member::with_facts(std::function<void(const report::Facts&)> done) {
 }
 
 void Member::own_status(std::function<void(peer_status::Status)> done) {
-    with_facts([done = std::move(done)](const report::Facts& facts) { done(status_of(facts)); });
+    with_facts([this, done = std::move(done)](const report::Facts& facts) {
+        if (facts.overridden == peer_status::Tristate::yes) reported_override_at_ = now();
+        done(status_of(facts));
+    });
 }
 
 void Member::report(std::function<void(report::Report)> done) {

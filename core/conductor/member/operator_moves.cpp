@@ -41,14 +41,15 @@ void OperatorMoves::transfer(const std::optional<ServerId>& target, const std::s
 void OperatorMoves::begin(const Transfer& transfer, const ServerId& target, const std::string& why,
                           const std::string& by) {
     const auto ended = std::make_shared<bool>(false);
-    deps_.raft.transfer(target, [this, transfer, ended](const RaftPort::TransferResult& result) {
-        using enum consensus::RejectReason;
-        *ended = true;
-        const bool began = result.error.empty() || result.why == transfer_timeout ||
-                           result.why == timeout_now_failed || result.why == leadership_lost;
-        if (!began) return transfer.done(result.error);
-        await_successor(transfer, result.error.empty() ? "leadership transfer failed" : result.error);
-    });
+    deps_.raft.transfer(
+        target, transfer.named.has_value(), [this, transfer, ended](const RaftPort::TransferResult& result) {
+            using enum consensus::RejectReason;
+            *ended = true;
+            const bool began = result.error.empty() || result.why == transfer_timeout ||
+                               result.why == timeout_now_failed || result.why == leadership_lost;
+            if (!began) return transfer.done(result.error);
+            await_successor(transfer, result.error.empty() ? "leadership transfer failed" : result.error);
+        });
     if (!*ended) deps_.transfer_began(target, why, by);
 }
 

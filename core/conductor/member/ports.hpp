@@ -58,8 +58,10 @@ public:
         std::string error;  ///< empty: this member has stepped down
         std::optional<consensus::RejectReason> why;
     };
-    /// With an empty `target` Raft chooses. If Raft refuses at once, `done` runs before this returns.
-    virtual void transfer(const ServerId& target, std::function<void(const TransferResult&)> done) = 0;
+    /// With an empty `target` Raft chooses. If Raft refuses at once, `done` runs before this returns. `named`
+    /// is as in consensus::TransferLeadershipRequest.
+    virtual void transfer(const ServerId& target, bool named,
+                          std::function<void(const TransferResult&)> done) = 0;
     virtual void set_vote_hold(consensus::VoteHoldChanged change) = 0;
     virtual void set_campaign_bar(consensus::CampaignBarChanged change) = 0;
     virtual void set_fast_failover_peers(std::set<ServerId> peers, std::set<ServerId> spared) = 0;

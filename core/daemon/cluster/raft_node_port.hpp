@@ -51,10 +51,14 @@ public:
         node_->bootstrap({{{self_, address, consensus::Suffrage::voter}}}, std::move(done));
     }
     void found_cluster() override { identity_->found(); }
-    void transfer(const ServerId& target, std::function<void(const TransferResult&)> done) override {
-        node_->transfer(target, [done = std::move(done)](const Result<void, raft_node::RequestError>& result) {
-            done(result ? TransferResult{} : TransferResult{result.error().text, result.error().why});
-        });
+    void transfer(const ServerId& target, bool named,
+                  std::function<void(const TransferResult&)> done) override {
+        node_->transfer(
+            target,
+            [done = std::move(done)](const Result<void, raft_node::RequestError>& result) {
+                done(result ? TransferResult{} : TransferResult{result.error().text, result.error().why});
+            },
+            named);
     }
     void set_vote_hold(consensus::VoteHoldChanged change) override { node_->set_vote_hold(change); }
     void set_campaign_bar(consensus::CampaignBarChanged change) override { node_->set_campaign_bar(change); }

@@ -89,7 +89,8 @@ struct ConfChangeRequest {
 };
 struct TransferLeadershipRequest {
     RequestId request_id;
-    ServerId target;  ///< empty: the reachable voter with the longest log
+    ServerId target;   ///< empty: the reachable voter with the longest log
+    bool named{true};  ///< false: `target` is only the first choice, and is not asked twice
 };
 struct Persisted {  ///< the write with this ticket, and all before it, are on disk
     WriteTicket ticket;

@@ -35,7 +35,7 @@ void Raft::State::transfer_requested(const TransferLeadershipRequest& request) {
 
     Transfer transfer;
     transfer.request_id = request.request_id;
-    transfer.chosen_by_leader = request.target.empty();
+    transfer.chosen_by_leader = request.target.empty() || !request.named;
     transfer.target = request.target.empty() ? transfer_target({}) : request.target;
     transfer.until = now + settings.election_timeout;
     transfer.final_deadline = now + 2 * settings.election_timeout;

@@ -121,7 +121,7 @@ public:
     /// Done once a quorum has confirmed the leadership and all earlier commits are applied.
     void read_index(ReadDone done);
     /// Transfers leadership to `target`, or to the best voter if it is empty. Done once this node steps down.
-    void transfer(ServerId target, RequestDone done);
+    void transfer(ServerId target, RequestDone done, bool named = true);
     /// Done once the change is committed. `version` is 0 or the index of the expected configuration.
     void change(consensus::Change change, ServerId id, std::string address, LogIndex version, RequestDone done);
     /// Sets whether this node is fit to lead. May be called before start().

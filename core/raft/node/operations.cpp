@@ -76,9 +76,9 @@ void NodeLoop::read_index(ReadDone done) {
     step(consensus::ReadIndexRequest{request});
 }
 
-void NodeLoop::transfer(ServerId target, RequestDone done) {
+void NodeLoop::transfer(ServerId target, RequestDone done, bool named) {
     if (const auto error = check_operation()) return done(*error);
-    step(consensus::TransferLeadershipRequest{track(std::move(done)), std::move(target)});
+    step(consensus::TransferLeadershipRequest{track(std::move(done)), std::move(target), named});
 }
 
 void NodeLoop::change(consensus::Change change, ServerId id, std::string address, LogIndex version,

@@ -64,7 +64,7 @@ enum class Explains : std::uint8_t {
     ROW(wrong_hash,            "wrong_hash",            critical, member, none,     nothing) \
     ROW(head_lost,             "head_lost",             critical, member, none,     nothing) \
     ROW(other_sequencer,       "other_sequencer",       critical, member, none,     nothing) \
-    ROW(override_held,         "override_held",         critical, member, none,     nothing) \
+    ROW(override_held,         "override_held",         both,     member, none,     nothing) \
     ROW(unstored_blocks,       "unstored_blocks",       critical, member, none,     nothing) \
     ROW(blocks_unpublished,    "blocks_unpublished",    critical, member, none,     nothing) \
     ROW(forks_differ,          "forks_differ",          both,     member, none,     nothing) \

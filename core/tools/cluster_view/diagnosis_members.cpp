@@ -75,7 +75,24 @@ bool are_on_different_hosts(const Member& member, const Member& other) {
     return same_port || (host != other_host && is_ip_address(host) && is_ip_address(other_host));
 }
 
+// A sequencer that runs is not stopped for it, so nothing else would show this before the next failover.
+void check_remembered_override(Diagnosis& d, const Member& member) {
+    const auto holders = d.select(
+        [&](const Report& report) { return std::ranges::count(report.peers.overridden, member.id) > 0; });
+    if (holders.empty() || d.leader == nullptr || d.has(Code::override_held, member.id)) return;
+    auto advice = advice_for_silence(member);
+    if (advice.remark.empty())
+        advice.remark =
+            "Only if its sequencer is certainly down, because otherwise the chain forks: conductorctl "
+            "waive-peer-check";
+    d.add(
+        Severity::warning, Code::override_held, &member,
+        member.id + " was overridden when it last responded, so the next leader will not start its sequencer.",
+        advice);
+}
+
 void check_silent(Diagnosis& d, const Member& member) {
+    check_remembered_override(d, member);
     auto advice = advice_for_silence(member);
     if (member.rpc.empty())
         return d.add(Severity::warning, Code::no_address, &member,

@@ -111,7 +111,7 @@ TEST_CASE("a paused conductord declines Go's transfer once, and Go stays leader"
         REQUIRE(eventually(time_limit, [&] { return leader.leads(); }));
         for (const auto* member : {&unpaused, &paused})
             REQUIRE(leader.add_voter(member->server_address()) == "");
-        // No block is committed yet: the node of cpp-2 would lack it, and cpp-2 could not be the successor.
+        // No block is committed: the node of cpp-2 would lack it, and cpp-2 could not be the successor.
         REQUIRE(eventually(time_limit, [&] {
             const auto table = paused.call("conductor_peers");
             const auto row = table.find("\"id\":\"cpp-2\"");
@@ -125,7 +125,7 @@ TEST_CASE("a paused conductord declines Go's transfer once, and Go stays leader"
         const auto term = leader.term();
         const auto error = leader.transfer_to(paused.server_address());
         REQUIRE(error == "failed to make TimeoutNow RPC to cpp-3: not eligible for leadership: paused");
-        REQUIRE(leader.commit(small_block(1)) == "");
+        REQUIRE(leader.add_voter(unpaused.server_address()) == "");  // it still commits
         steady.expect(leader.term() == term);
         REQUIRE(leader.transfer_to(paused.server_address()) == "");
         // The member becomes leader, and transfers leadership again because it is paused.

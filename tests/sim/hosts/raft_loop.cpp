@@ -236,6 +236,7 @@ std::optional<control::CommitError> RaftLoop::refusal(const payload::Envelope& /
 
 void RaftLoop::append(const payload::Envelope& block, control::CommitDone done) {
     if (const auto error = refusal(block)) return done(*error);
+    process_.host.chain.stored(process_.host.id, block.hash);
     if (chain_log::repeats_head(block, state_, applied_, raft_)) {
         if (planted(Fault::repeat_skips_the_confirmation)) return done({});
         return submit(consensus::ReadIndexRequest{}, commit_answer(done));
@@ -272,9 +273,9 @@ void RaftLoop::make(const control::Action& action, TakeAnswer done) {
     });
 }
 
-void RaftLoop::transfer(const ServerId& target, std::function<void(const TransferResult&)> done) {
+void RaftLoop::transfer(const ServerId& target, bool named, std::function<void(const TransferResult&)> done) {
     submit(
-        consensus::TransferLeadershipRequest{{}, target},
+        consensus::TransferLeadershipRequest{{}, target, named},
         [done = std::move(done)](const std::optional<consensus::Refused>& refused) {
             done(refused ? TransferResult{consensus::client_text(*refused), refused->why} : TransferResult{});
         });

@@ -68,7 +68,7 @@ public:
     void bootstrap(const std::string& address,
                    std::function<void(std::optional<consensus::RejectReason>)> done) override;
     void found_cluster() override;
-    void transfer(const ServerId& target, std::function<void(const TransferResult&)> done) override;
+    void transfer(const ServerId& target, bool named, std::function<void(const TransferResult&)> done) override;
     void set_vote_hold(consensus::VoteHoldChanged change) override { step(change); }
     void set_campaign_bar(consensus::CampaignBarChanged change) override { step(change); }
     void set_fast_failover_peers(std::set<ServerId> peers, std::set<ServerId> spared) override {

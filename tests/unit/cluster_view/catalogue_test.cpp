@@ -37,6 +37,7 @@ std::multimap<std::string, void (*)(Trio&)> faults_by_problem() {
         {"!other_sequencer",
          [](Trio& t) { t.idle()['a'].start.blocker = StartBlocker{WaitReason::other_sequencer}; }},
         {"!override_held", [](Trio& t) { t.idle().silent("b")['a'].peers.overridden = {"b"}; }},
+        {"override_held", [](Trio& t) { t.silent("b")['a'].peers.overridden = {"b"}; }},
         {"stray_caller", [](Trio& t) { t['b'].stray_caller = "10.0.0.9:4000"; }},
         {"!unstored_blocks", [](Trio& t) { t['a'].publishes_unstored = true; }},
         {"!blocks_unpublished", [](Trio& t) { t.without_gossip("bc", 20'000); }},

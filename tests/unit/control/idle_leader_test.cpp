@@ -37,3 +37,20 @@ TEST_CASE("an idle leader without a successor warns once", "[control][idle_leade
     CHECK(idle.next(leader.inputs(), true).line);
     CHECK_FALSE(idle.next(leader.inputs(), true).line);
 }
+
+TEST_CASE("a paused member that a transfer has elected waits for the script, and asks anew",
+          "[control][idle_leader]") {
+    LeaderFixture leader;
+    leader.situation.paused = true;
+    leader.situation.sequencer = SequencerState{Active::no};
+    IdleLeader idle{true, leader.now};
+    auto step = idle.next(leader.inputs(), true);
+    CHECK(step.successors.empty());
+    leader.now = step.recheck_at.value();
+    step = idle.next(leader.inputs(), true);
+    CHECK(step.needs_answers);
+    CHECK(step.successors.empty());
+    leader.now = step.recheck_at.value();
+    CHECK(leader.now == start_of_time + 3s);
+    CHECK(idle.next(leader.inputs(), true).successors == Successors{{peer_b}});
+}

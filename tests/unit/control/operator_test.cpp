@@ -71,7 +71,7 @@ TEST_CASE("a leader elected while paused yields once, to a member known healthy 
           "[control][policy][S-64]") {
     PolicyDriver loop{paused_settings(), {silent_peer(peer_b), peer(peer_c)}};
     loop.refreshed(false);
-    loop.lead();
+    loop.win();
     loop.answer("rank", Ranked{{peer_b}});
     CHECK(std::get<TransferLeadership>(loop.pending("transfer").task).target == peer_c);
     loop.fail("transfer");
@@ -79,7 +79,7 @@ TEST_CASE("a leader elected while paused yields once, to a member known healthy 
     loop.see({peer(peer_b), peer(peer_c)});
     CHECK(loop.count_of("transfer") == 1);
     loop.follow();
-    loop.lead();  // a new term
+    loop.win();  // a new term
     loop.answer("rank", Ranked{});
     CHECK(loop.count_of("transfer") == 2);
     loop.follow();
@@ -129,7 +129,7 @@ TEST_CASE("a paused leader and a shutdown choose the successor by the ranking", 
     const bool paused = GENERATE(true, false);
     PolicyDriver loop{paused ? paused_settings() : settings(), {worse, preferred}};
     loop.refreshed(false);
-    loop.lead();
+    loop.win();
     if (!paused) loop.send(StopRequest{});
     loop.answer("rank", Ranked{{peer_b, peer_c}});
     CHECK(loop.target() == peer_c);

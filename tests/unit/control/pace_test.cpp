@@ -121,10 +121,10 @@ TEST_CASE("the pace also applies to a paused leader", "[control][pace]") {
     loop.follow();
     loop.send(PauseRequest{OperatorRequestId{1}});
     for (int yields = 0; yields < 2; ++yields) {
-        loop.lead();
+        loop.win();
         passes_on(loop);
     }
-    loop.lead();
+    loop.win();
     loop.pass(9999ms);
     CHECK_FALSE(loop.is_pending("rank"));
     loop.pass(1ms);

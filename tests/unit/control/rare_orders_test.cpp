@@ -269,7 +269,7 @@ TEST_CASE("a paused founder gives way once another member has produced a block",
     PolicyDriver founder{founding};
     founder.send(Founded{});
     founder.send(HeadMoved{block(10)});
-    founder.lead();
+    founder.win();
     CHECK(founder.is_pending("rank"));
 }
 
@@ -303,6 +303,6 @@ TEST_CASE("an idle leader prefers the members that have followed L1", "[control]
     paused.paused = true;
     PolicyDriver leader{paused, {has_left(peer_b), has_left(peer_c)}};
     leader.send(HeadMoved{block(10)});
-    leader.lead();
+    leader.win();
     CHECK(leader.is_pending("rank"));
 }

@@ -129,6 +129,8 @@ public:
     }
     void see(std::vector<peer_status::PeerEntry> rows) { send(PeersSeen{{std::move(rows)}}); }
     void lead() { send(RoleChanged{true, term = term.next(), true}); }
+    /// As lead(), but no leader has asked for this election.
+    void win() { send(RoleChanged{true, term = term.next(), true, true}); }
     void follow() { send(RoleChanged{false, term = term.next(), true}); }
     void report_health(const HealthStatus& health) { send(HealthReported{health}); }
 
