@@ -34,7 +34,8 @@ Member::Member(Settings settings, Ports ports)
                   judge_chain();
                   follower_.consider();
               }},
-             settings_.look_limit} {
+             settings_.look_limit,
+             control::Feed::grace_for(settings_.policy.block_timeout)} {
     loop_.membership_changed(false);  // until the log has been read
     auto saved = read_orders(ports_.saved);
     saved.paused.reset();  // the process that holds the directory may still resume

@@ -198,6 +198,8 @@ report::Report Member::full_report(const report::Facts& facts) const {
     if (now() < refusal_counts_until_) out.refused_commit = refused_commit_;
     out.stray_caller = stray_caller();
     out.awaits_certificate = policy.awaits_certificate();
+    if (const auto unheard = watch_.hearing().unheard(now()); unheard && !has_foreign_node())
+        out.unheard_ms = *unheard / std::chrono::milliseconds{1};
     node().add_details(now(), out);
     if (out.node_blocker.text.empty()) out.node_blocker.text = situation.node_misconfigured;
     out.stop_failed = situation.sequencer.resists_stop();

@@ -11,8 +11,8 @@ constexpr Duration last_commit_time = std::chrono::milliseconds{250};
 
 }  // namespace
 
-NodeWatch::NodeWatch(Dependencies deps, Duration limit)
-    : deps_{std::move(deps)}, limit_{limit}, standing_{deps_.clock.now()} {}
+NodeWatch::NodeWatch(Dependencies deps, Duration limit, Duration grace)
+    : deps_{std::move(deps)}, limit_{limit}, standing_{deps_.clock.now()}, hearing_{grace} {}
 
 void NodeWatch::open(bool unstored) {
     saved_unstored_ = unstored;
@@ -24,6 +24,9 @@ void NodeWatch::stored_moved(const control::Head& head) {
     standing_.stored_moved(deps_.clock.now(), head);
     const auto& situation = deps_.loop.policy().situation();
     if (situation.leads && situation.sequencer.active() == control::Active::yes) built_at_ = deps_.clock.now();
+    hearing_.block_stored(deps_.clock.now(), head,
+                          !situation.leads && situation.sequencer.active() != control::Active::yes);
+    note_hearing();
     if (passed_on_.forked_at || passed_on_.silent_since) pass_on();
 }
 
@@ -111,6 +114,7 @@ void NodeWatch::head_read(const control::Link& head) {
 
 // A consensus node that hangs must not delay every report of the head, so no look waits for an older question.
 void NodeWatch::ask_for_evidence(const control::Link& newest) {
+    note_hearing();
     if (!deps_.loop.policy().added_rules().judges_ancestry || evidence_.open) return end_look();
     ask(evidence_);
     const auto stored = standing_.stored_head();
@@ -156,6 +160,13 @@ void NodeWatch::find_first_left() {
         standing_.compared(*stored, failed != nullptr || std::get<control::HeadIs>(answer).head == *stored);
         find_first_left();
     });
+}
+
+// Gossip often outruns the log, so the node may be above the stored block.
+void NodeWatch::note_hearing() {
+    if (deps_.loop.policy().situation().leads) return;  // a leader posts without a grace
+    hearing_.node_has(deps_.clock.now(),
+                      standing_.has_stored_head() ? standing_.stored_head() : standing_.node_head());
 }
 
 void NodeWatch::end_look() {

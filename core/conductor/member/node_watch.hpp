@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "core/conductor/control/control_loop.hpp"
+#include "core/conductor/member/gossip_hearing.hpp"
 #include "core/conductor/member/node_standing.hpp"
 #include "core/conductor/member/ports.hpp"
 
@@ -22,8 +23,9 @@ public:
         std::function<void(bool)> save_unstored;  ///< keeps Standing::unstored across a restart
         std::function<void()> looked;             ///< standing() has a new result
     };
-    /// `limit` is the longest time that glance() takes. The references outlive this object.
-    NodeWatch(Dependencies deps, Duration limit);
+    /// `limit` is the longest time that glance() takes, and `grace` is that of control::Feed. The references
+    /// outlive this object.
+    NodeWatch(Dependencies deps, Duration limit, Duration grace);
 
     /// Call it when this process owns the data directory. `unstored` is what an earlier process has saved.
     void open(bool unstored);
@@ -37,6 +39,7 @@ public:
     /// A program refuses connections, or has told no head for control::silence_limit.
     [[nodiscard]] bool node_is_silent() const { return is_silent(head_) || is_silent(evidence_); }
     [[nodiscard]] const NodeStanding& standing() const { return standing_; }
+    [[nodiscard]] const GossipHearing& hearing() const { return hearing_; }
     /// Empty if the node does not tell.
     [[nodiscard]] const std::optional<control::Head>& genesis() const { return genesis_; }
 
@@ -64,12 +67,14 @@ private:
     void read_genesis();
     void ask_for_evidence(const control::Link& newest);
     void find_first_left();
+    void note_hearing();
     void end_look();
     void pass_on();
 
     Dependencies deps_;
     Duration limit_;
     NodeStanding standing_;
+    GossipHearing hearing_;
     control::Standing passed_on_;
     std::optional<bool> saved_unstored_;  ///< empty until open()
     std::vector<std::function<void()>> looks_, glances_;

@@ -377,6 +377,7 @@ struct Report {
     std::optional<std::int64_t> watched_ms{};         ///< for how long it has been watching the heads
     std::optional<std::int64_t> block_time_ms{};      ///< by the timestamps of the latest blocks
     std::optional<std::int64_t> gossip_missing_ms{};  ///< for so long its node has had blocks only from its log
+    std::optional<std::int64_t> unheard_ms{};  ///< since its node last got a block by gossip, if it can tell
     Payloads payloads{};
     Rank rank{};
 
@@ -435,6 +436,7 @@ struct Report {
         f("chain", chain)("configuredChain", configured_chain)("peerId", peer_id)("linkedPeers", peers.linked);
         f("clocksBehindMs", peers.clock_behind_ms)("freeBytes", disk.free_bytes)("slowFlushMs",
                                                                                  disk.slow_flush_ms);
+        f("unheardMs", unheard_ms).unless_empty("strayCaller", stray_caller);
         f.unless_empty("awaitsCertificate", awaits_certificate);
     }
     friend bool operator==(const Report&, const Report&) = default;

@@ -12,13 +12,11 @@ namespace conductor::cluster_view {
 namespace {
 
 constexpr std::int64_t unpublished_after_ms = 15'000;  // a restarted node needs seconds to join the gossip
-constexpr std::int64_t first_post_ms =
-    10'000;  // a standby knows of the lack only after it has posted some blocks
-constexpr std::int64_t catching_up_ms = 50'000;     // most leaders have caught up with the clock by then
-constexpr std::int64_t fork_warning_s = 1'209'600;  // before that, a rolling upgrade is in good time
+constexpr double longest_grace_ms = 2000;              // after it a standby posts the block from its log
+constexpr std::int64_t catching_up_ms = 50'000;        // most leaders have caught up with the clock by then
+constexpr std::int64_t fork_warning_s = 1'209'600;     // before that, a rolling upgrade is in good time
 constexpr std::int64_t fork_critical_s = 3600;
-constexpr std::int64_t reorganisation_spread_ms = 1000;  // between the nodes that follow one
-constexpr std::int64_t fork_forgotten_s = 86'400;        // programs differ in the old forks that they report
+constexpr std::int64_t fork_forgotten_s = 86'400;  // programs differ in the old forks that they report
 
 /// The members whose node has told its facts. Those of another chain say nothing about this one.
 Members parties(const Diagnosis& d) {
@@ -98,82 +96,52 @@ bool has_gossip(const Member& member) {
     return !member.conductord || !member.report->peer_id.empty() || member.report->counts_peers;
 }
 
-/// Its conductor cannot know yet for how long its node has lacked gossip. A paused one has posted no blocks.
-bool has_just_started(const Report& report, std::int64_t least_ms) {
-    const auto needed_ms = least_ms + first_post_ms;
-    return (report.watched_ms && *report.watched_ms < needed_ms) ||
-           std::ranges::any_of(report.events, [&](const Event& event) {
-               return event.kind == EventKind::resumed && report.unix_ms < event.unix_ms + needed_ms;
-           });
+double lag_ms(const Diagnosis& d, const Member& member) {
+    return static_cast<double>(d.cluster.lag(member).value_or(0)) *
+           static_cast<double>(d.cluster.block_time_ms().value_or(0));
 }
 
-/// The standbys that lacked gossip for `least_ms` before they fell silent, restarted or forked, as the leader
-/// recalls.
-Members lately_cut_off(const Diagnosis& d, std::int64_t least_ms) {
-    Members out;
-    for (const auto& [id, lacked_ms] : d.leader->report->peers.lacked_gossip_ms) {
-        const auto* member = d.cluster.find(id);
-        if (member == nullptr || lacked_ms < least_ms || !has_gossip(*d.leader)) continue;
-        if (!member->report || has_just_started(*member->report, least_ms) || d.cluster.forked(*member))
-            out.push_back(member);
-    }
-    return out;
+/// Any other node would not show the blocks even if they came, and op-conductor tells no times.
+bool is_audience(const Diagnosis& d, const Member& member) {
+    if (&member == d.leader || !member.listed || !member.report) return false;
+    const auto& report = *member.report;
+    return report.head && !node_is_silent(member) && !report.fork.left &&
+           (report.wrong_chain.empty() || report.chain_proven) &&
+           (member.conductord || !is_behind(d.cluster, member));
 }
 
-/// The standby shows no lack of gossip for long enough, but may just have had no chance to.
-bool proves_nothing(const Diagnosis& d, const Member& member, std::int64_t least_ms) {
-    const auto& own = *member.report;
-    if (d.cluster.forked(member)) return true;
-    const auto lag = d.cluster.lag(member).value_or(0);
-    for (const auto& event : own.events)  // it has just led
-        if (event.kind == EventKind::stepped_down && event.unix_ms > 0 && own.unix_ms >= event.unix_ms)
-            if (const auto ago = *own.unix_ms - event.unix_ms; ago < 2 * least_ms)
-                if (own.gossip_missing_ms || lag > 0 || own.head_age_ms >= ago) return true;
-    // A reorganisation has brought its node to the leader's head, and nobody posts the later blocks to it.
-    const auto& leader = *d.leader->report;
-    for (const auto& event : leader.events)
-        if (event.kind == EventKind::reorganisation && is_drained(member) && leader.unix_ms)
-            if (own.head_age_ms >= *leader.unix_ms - event.unix_ms - reorganisation_spread_ms) return true;
-    // A node that keeps up with the leader gets its blocks by gossip, because a post comes later.
-    if (lag > 0 && has_just_started(own, least_ms)) return true;
-    // A sound node is one block behind for a moment, and a memory of the leader is too weak to page on that.
-    if ((lag > 1 || own.gossip_missing_ms) && !lately_cut_off(d, least_ms).empty()) return true;
-    // A node can fetch from another what that one has from its log. It is then never ahead of that one.
-    return lag > 1 && !d.select([&](const Report& fed) {
-                            return &fed != &own && fed.gossip_missing_ms >= least_ms && fed.head &&
-                                   fed.head->number >= own.head->number;
-                        }).empty();
+/// The standby has got none of the leader's blocks by itself for `least_ms`. The leader remembers that through
+/// the standby's restart.
+bool lacks_blocks(const Diagnosis& d, const Member& member, std::int64_t least_ms) {
+    const auto& recalled = d.leader->report->peers.lacked_gossip_ms;
+    if (has_gossip(*d.leader) && recalled.contains(member.id) && recalled.at(member.id) >= least_ms)
+        return true;
+    if (!is_audience(d, member)) return false;
+    const auto& report = *member.report;
+    const bool stands = report.head_age_ms.value_or(report.watched_ms.value_or(0)) >= least_ms &&
+                        (lag_ms(d, member) >= static_cast<double>(least_ms) || d.cluster.forked(member));
+    return stands || (has_gossip(*d.leader) && report.gossip_missing_ms >= least_ms);
 }
 
-/// The standbys whose nodes have got none of the leader's blocks by themselves for `least_ms`. Empty if another
-/// standby may be getting them.
+/// A leader counts too: what it has heard as a standby gives its own blocks time to arrive.
+bool has_lately_heard(const Diagnosis& d, const Member& member, std::int64_t least_ms) {
+    const auto& report = *member.report;
+    if (has_gossip(*d.leader) && report.unheard_ms) return *report.unheard_ms < least_ms;
+    if (!is_audience(d, member) || d.cluster.forked(member)) return false;
+    if (!has_gossip(*d.leader)) return !lacks_blocks(d, member, least_ms);
+    // A sound node is one block behind for a moment.
+    const bool keeps_up = d.cluster.lag(member) <= 1U || lag_ms(d, member) < longest_grace_ms;
+    return keeps_up && !report.gossip_missing_ms;
+}
+
+/// The standbys that lack the leader's blocks. Empty if any member has lately got a block by gossip.
 Members cut_off_standbys(const Diagnosis& d, std::int64_t least_ms) {
-    const auto block_ms = static_cast<double>(d.cluster.block_time_ms().value_or(0));
-    auto out = lately_cut_off(d, least_ms);
-    bool one_may_receive = false;
-    for (const auto* member : d.responding) {
-        const auto& report = *member->report;
-        // Such a node would not show the blocks even if they came, and op-conductor tells no times.
-        if (member == d.leader || !member->listed || !report.head || node_is_silent(*member) ||
-            report.fork.left || (!report.wrong_chain.empty() && !report.chain_proven) ||
-            (!member->conductord && is_behind(d.cluster, *member)))
-            continue;
-        const auto lag_ms = static_cast<double>(d.cluster.lag(*member).value_or(0)) * block_ms;
-        const bool stands = report.head_age_ms.value_or(report.watched_ms.value_or(0)) >= least_ms &&
-                            (lag_ms >= static_cast<double>(least_ms) || d.cluster.forked(*member));
-        if (stands || (has_gossip(*d.leader) && report.gossip_missing_ms >= least_ms)) {
-            if (std::ranges::count(out, member) == 0) out.push_back(member);
-        } else if (!proves_nothing(d, *member, least_ms)) {
-            return {};
-        } else if (!d.cluster.forked(*member)) {
-            one_may_receive = true;
-        }
+    Members out;
+    for (const auto& member : d.cluster.members) {
+        if (member.report && has_lately_heard(d, member, least_ms)) return {};
+        // The node of a drained member may have been stopped, and its conductor does not feed it.
+        if (lacks_blocks(d, member, least_ms) && !is_drained(member)) out.push_back(&member);
     }
-    // A forked node takes no block from any leader, so it must not outweigh one that has had no time to tell.
-    if (one_may_receive && std::ranges::all_of(out, [&](const Member* one) { return d.cluster.forked(*one); }))
-        return {};
-    // Such a node may have been stopped, and its conductor does not feed it.
-    std::erase_if(out, [](const Member* member) { return is_drained(*member); });
     return out;
 }
 

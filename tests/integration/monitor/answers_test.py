@@ -18,10 +18,11 @@ VARYING = {"version", "unixMs", "term", "address", "servers", "membershipVersion
            "storedHead", "contains", "watchedMs", "settings", "events", "contacts", "successors", "overrideSinceMs", "blockTimeMs",
            "headAgeMs", "storedHeadAgeMs", "nodeSeenMs", "freeBytes", "configuredPeers", "genesis", "nodeChain", "chain", "clocksBehindMs",
            "peersLackedGossipMs"}
+ADDED = {"unheardMs"}  # since that release
 
 
 def answers(host):
-    return {method: {key: type(value).__name__ if key in VARYING else value for key, value in host.call(method).items()}
+    return {method: {key: type(value).__name__ if key in VARYING else value for key, value in host.call(method).items() if key not in ADDED}
             for method in ("conductor_peerStatus", "conductor_status")}
 
 

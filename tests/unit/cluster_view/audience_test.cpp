@@ -61,11 +61,11 @@ TEST_CASE("a standby that has had no chance to miss gossip does not end the prob
     Trio trio;
     trio.without_gossip("b", 60'000);
     SECTION("it has just led") {
-        trio.without_gossip("c", 6000)['c'].unix_ms = Trio::now_ms;
-        trio['c'].events.push_back({.unix_ms = Trio::now_ms - 8000, .kind = EventKind::stepped_down});
+        trio['c'].unheard_ms = 60'000;
     }
     SECTION("it fetches its blocks from the other standby") {
         trio['b'].head = trio['c'].head = Block{97, "0x09"};
+        trio['a'].block_time_ms = 1000;
     }
     CHECK(verdict_on(trio) == "!blocks_unpublished");
 }
@@ -82,7 +82,17 @@ TEST_CASE("what only looks like unpublished blocks is not critical", "[cluster_v
         trio.without_gossip("b", 60'000);
     }
     SECTION("the other one misses a few blocks too") {
-        trio.without_gossip("b", 60'000).without_gossip("c", 6000);
+        trio.without_gossip("b", 60'000).without_gossip("c", 6000)['c'].unheard_ms = 8000;
+    }
+    SECTION("the deaf standby is stopped, and the other one gets each block three blocks late") {
+        trio.without_gossip("", 0).silent("b")['a'].peers.lacked_gossip_ms = {{"b", 60'000}};
+        trio['a'].block_time_ms = 250;
+        trio['c'].head = Block{97, "0x09"};
+        trio['c'].unheard_ms = GENERATE(as<std::optional<std::int64_t>>{}, 0, std::nullopt);
+    }
+    SECTION("the only standby that hears has just become the leader") {
+        trio.without_gossip("b", 60'000)['a'].unheard_ms = 1000;
+        trio['c'].unheard_ms = 60'000;
     }
     SECTION("the leader catches up with old blocks") {
         trio.without_gossip("bc", 40'000).fails('a', CheckState::old_head);
