@@ -64,13 +64,16 @@ HandOverStep HandOverRun::begin_transfer() {
 
 // The ranking says who may be tried, because a strategy that names a worse member would only cause a second
 // transfer. Members that nothing tells apart follow the leader by id, so leadership goes round all of them.
+// One that has just returned it comes last, because it may choose differently, and skip a member.
 std::vector<ServerId> targets_in_order(const ServerId& self, const HandOverRequest& request,
                                        const Ranked& ranked) {
     if (request.successors.empty()) return ranked.targets;
     std::vector<ServerId> targets;
     for (auto group : request.successors) {
-        std::ranges::sort(group, {},
-                          [&](const ServerId& id) { return std::tuple{place_in(ranked, id), id < self, id}; });
+        std::ranges::sort(group, {}, [&](const ServerId& id) {
+            const bool failed = std::ranges::contains(request.failed, id, &FailedTarget::id);
+            return std::tuple{place_in(ranked, id), failed, id < self, id};
+        });
         targets.insert(targets.end(), group.begin(), group.end());
     }
     if (request.strategy_binds)
