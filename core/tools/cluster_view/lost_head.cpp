@@ -129,8 +129,12 @@ std::optional<LostHead> lost_head(const Cluster& cluster) {
     const auto& report = *leader->report;
     const auto loss = loss_of(report);
     if (!loss || std::ranges::any_of(cluster.members, override_is_involved)) return std::nullopt;
+    // As for the leader's own decision, a node that merely lacks blocks does not outweigh two that have left.
+    const auto has_left = [](const Member& member) { return member.report && member.report->fork.left; };
+    const bool dropped = loss == HeadLoss::left && std::ranges::count_if(cluster.members, has_left) > 1;
     for (const auto& member : cluster.members)
-        if (&member != leader && (keeps_head(cluster, member) || may_be_repaired(cluster, member)))
+        if (&member != leader &&
+            (keeps_head(cluster, member) || (!dropped && may_be_repaired(cluster, member))))
             return std::nullopt;
     const auto stands_ms = report.stored_head_age_ms.value_or(report.watched_ms.value_or(0));
     const bool may_reset = reason_of(report) == WaitReason::post_failed &&
