@@ -45,6 +45,7 @@ ErrorFacts read_error(std::string_view text) {
             .already_stopped = text.contains("not running"),
             .lost_race = text.contains("not the leader") || text.contains("transfer in progress"),
             .target_declined = text.contains("not eligible for leadership: "),
+            .transfer_timed_out = text.contains("leadership transfer timeout"),
             .denies_role = text.starts_with("permission denied"),
             .open_secret = text.contains("chmod o="),
             .newer_configuration = text.substr(std::min(text.find("configuration changed since"), text.size())),

@@ -23,6 +23,7 @@ struct ErrorFacts {
     // A conductor.
     bool lost_race{false};                   ///< another transfer or an election came before this transfer
     bool target_declined{false};             ///< of a transfer
+    bool transfer_timed_out{false};          ///< the leader has kept leadership
     bool denies_role{false};                 ///< the credential does not allow the call
     bool open_secret{false};                 ///< every user of its host can read a secret file
     std::string_view newer_configuration{};  ///< the part that says so, if a change of members came too late

@@ -366,8 +366,9 @@ void transfer_leadership(Change& change, const std::string& target) {
         if (refusal.lost_race)
             throw CommandError{"another transfer or an election came first (" + std::string{error.what()} + ")",
                                "conductorctl log"};
-        // A paused target declines once (docs/design/raft.md#declining-a-transfer).
-        if (!refusal.target_declined) throw;
+        // A paused target declines once (docs/design/raft.md#declining-a-transfer). A target that was too slow
+        // has got its missing entries meanwhile, because the leader took no new ones.
+        if (!refusal.target_declined && !refusal.transfer_timed_out) throw;
         change.session.refresh();
         if (!was_drained && is_drained(change.session.member(target)))
             throw CommandError{"another operator has drained " + target + " meanwhile", "conductorctl status"};
