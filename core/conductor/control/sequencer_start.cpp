@@ -386,7 +386,8 @@ std::optional<StartFailure> SequencerStart::peer_obstacle(const StartInputs& inp
     return override_obstacle(settings_, inputs.peers);
 }
 
-// An overridden member prevents the start. A member that does not respond does not; warn_unknown() logs it.
+// An overridden member prevents the start. A member that does not respond does not, because in most failovers
+// the old leader is down. warn_unknown() logs it.
 std::optional<StartFailure> override_obstacle(const StartSettings& settings, const peer_status::View& peers) {
     if (!settings.waits_for_peers) return std::nullopt;
     std::vector<ServerId> overridden;

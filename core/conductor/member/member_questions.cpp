@@ -61,6 +61,7 @@ void Member::watch_conductor_flag() {
         const auto* failed = std::get_if<control::Failed>(&answer);
         if (stopped_ || (failed != nullptr && failed->kind != control::FailureKind::unsupported)) return;
         node_was_away_ = false;
+        // A node without that method could otherwise never be started.
         node_uses_conductor(failed != nullptr || std::get<control::ActiveIs>(answer).active);
     });
 }
