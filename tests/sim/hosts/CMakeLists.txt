@@ -11,9 +11,9 @@ set(world actors.cpp chain.cpp conductor.cpp conductor_rpc.cpp driver.cpp livene
   world.cpp ../cluster/block.cpp)
 set(stories advice_proof.cpp alarm_stories.cpp audience_stories.cpp background_stories.cpp chat.cpp founder_stories.cpp main.cpp neighbour_stories.cpp override_stories.cpp passing_states.cpp progress_stories.cpp reorganisation_stories.cpp scene.cpp slow_stories.cpp stories.cpp
   succession_stories.cpp)
-set(twins twin_differences.cpp twin_script.cpp twin_run.cpp twins.cpp)
+set(twins twin_differences.cpp twin_procedures.cpp twin_script.cpp twin_run.cpp twins.cpp)
 set(with_asio operator.cpp settings.cpp verifier.cpp)
-add_executable(sim_hosts ${world} ${stories} ${twins} ${with_asio})
+add_executable(sim_hosts ${world} ${stories} ${twins} ${with_asio} conditions.cpp)
 conductor_unity(sim_hosts 0)
 set_target_properties(sim_hosts PROPERTIES UNITY_BUILD_MODE GROUP)
 foreach(group IN ITEMS world stories twins with_asio)
@@ -31,14 +31,14 @@ add_test(NAME sim_hosts COMMAND sim_hosts --seeds 400)
 add_test(NAME sim_hosts_twins COMMAND sim_hosts --twins --seeds 300)
 add_test(NAME sim_hosts_chat COMMAND sim_hosts --chat --seeds 100)
 set_tests_properties(sim_hosts_twins sim_hosts_chat PROPERTIES TIMEOUT 900 LABELS sim)
-foreach(seed IN ITEMS 104 136 213 268 168 319 573 628 322)  # the end of a problem, posted by the last member in turn; the last is a reorganisation
+foreach(seed IN ITEMS 104 136 213 268 168 319 573 628 322 463 479 499)  # the end of a problem, lost gossip, and reorganisations
   add_test(NAME sim_hosts_chat_${seed} COMMAND sim_hosts --chat --seed ${seed})
   set_tests_properties(sim_hosts_chat_${seed} PROPERTIES TIMEOUT 900 LABELS sim)
 endforeach()
 # Ports that fail host by host, a heavy block after a handover, and successors whose engines fail or are slow.
 # The last four have nodes that need more than 5 s for an answer.
 foreach(seed IN ITEMS 425 603 795 830 2592 3441 4813 6009 38 178 1254 11924)
-  add_test(NAME sim_hosts_twins_${seed} COMMAND sim_hosts --twins --seed ${seed})
+  add_test(NAME sim_hosts_twins_${seed} COMMAND sim_hosts --twins --plain --seed ${seed})
   set_tests_properties(sim_hosts_twins_${seed} PROPERTIES TIMEOUT 900 LABELS sim)
 endforeach()
 # Each of these pairs of faults has once led to a fork or to advice that did not work.
@@ -56,7 +56,7 @@ foreach(case IN ITEMS
   set_tests_properties(${name} PROPERTIES TIMEOUT 900 LABELS sim)
 endforeach()
 add_test(NAME sim_hosts_advice COMMAND sim_hosts --advice --seeds 45)  # every single fault
-add_test(NAME sim_hosts_relay COMMAND sim_hosts --story storm --seed 20490)  # a relay returns leadership
+add_test(NAME sim_hosts_relay COMMAND sim_hosts --story storm --plain --seed 20490)  # a relay returns leadership
 foreach(case IN ITEMS 816 1920)  # an override beside a node that is fed, and beside a reorganisation without evidence
   add_test(NAME sim_hosts_advice_${case} COMMAND sim_hosts --advice --seed ${case})
   set_tests_properties(sim_hosts_advice_${case} PROPERTIES TIMEOUT 900 LABELS sim)
@@ -66,6 +66,8 @@ add_test(NAME sim_hosts_undrain COMMAND sim_hosts --story rolling_restart --seed
 add_test(NAME sim_hosts_replaced_log_end COMMAND sim_hosts --story override_repeated --seed 2637)  # an override has replaced it
 add_test(NAME sim_hosts_unheard_end COMMAND sim_hosts --story override --seed 7435)  # a member dies just after its override
 set_tests_properties(sim_hosts_undrain sim_hosts_replaced_log_end sim_hosts_unheard_end PROPERTIES TIMEOUT 900 LABELS sim)
+add_test(NAME sim_hosts_conditions COMMAND sim_hosts --story single_faults --seeds 300)
+set_tests_properties(sim_hosts_conditions PROPERTIES TIMEOUT 900 LABELS sim)
 add_test(NAME sim_hosts_alarms COMMAND sim_hosts --story unhealthy_on_time --seeds 300)
 set_tests_properties(sim_hosts_alarms PROPERTIES TIMEOUT 900 LABELS sim)
 foreach(story IN ITEMS signer_fails signer_fails_without_evidence all_signers_fail preferred_signer_fails standbys_split_off
@@ -83,7 +85,7 @@ add_test(NAME sim_hosts_replay COMMAND sim_hosts --first 100 --seeds 25 --twice)
 add_test(NAME sim_hosts_ledger COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/check_ledger.sh $<TARGET_FILE:ledger>)
 set_tests_properties(sim_hosts sim_hosts_advice sim_hosts_relay sim_hosts_repeat sim_hosts_replay sim_hosts_ledger PROPERTIES TIMEOUT 900 LABELS sim)
 # A standby restarts or dies while no gossip arrives.
-add_test(NAME sim_hosts_gossip_storm_5168 COMMAND sim_hosts --story gossip_storm --seed 5168)
+add_test(NAME sim_hosts_gossip_storm_5168 COMMAND sim_hosts --story gossip_storm --plain --seed 5168)
 add_test(NAME sim_hosts_sound_signer_is_paused_478 COMMAND sim_hosts --story sound_signer_is_paused --seed 478)  # or is resumed
 set_tests_properties(sim_hosts_gossip_storm_5168 sim_hosts_sound_signer_is_paused_478 PROPERTIES LABELS sim)
 # The successor is still catching up over a thin link.
@@ -94,3 +96,16 @@ endforeach()
 # After interop has replaced a block, two members cannot read the replacement.
 add_test(NAME sim_hosts_block_invalidated_1627 COMMAND sim_hosts --story block_invalidated --seed 1627)
 set_tests_properties(sim_hosts_block_invalidated_1627 PROPERTIES LABELS sim)
+# A member without reports returns leadership; a leader's node is a neighbour's.
+foreach(seed IN ITEMS 2002 2244)
+  add_test(NAME sim_hosts_storm_${seed} COMMAND sim_hosts --story storm --seed ${seed})
+  set_tests_properties(sim_hosts_storm_${seed} PROPERTIES LABELS sim)
+endforeach()
+# A dead leader beside slow standbys; a standby that cannot build beside one that fails a gate.
+foreach(seed IN ITEMS 1596 2664 2130)
+  add_test(NAME sim_hosts_twins_${seed} COMMAND sim_hosts --twins --seed ${seed})
+  set_tests_properties(sim_hosts_twins_${seed} PROPERTIES TIMEOUT 900 LABELS sim)
+endforeach()
+# A drain's transfer times out on a thin link.
+add_test(NAME sim_hosts_9300236 COMMAND sim_hosts --plain --seed 9300236)
+set_tests_properties(sim_hosts_9300236 PROPERTIES LABELS sim)

@@ -43,6 +43,8 @@ void Chain::orphan(const Block& block, bool unnoticed) {
         const Block* ancestor = &other;
         while (ancestor->number > block.number) ancestor = find(ancestor->parent);
         if (ancestor != &block) continue;
+        // The ledger cannot follow a branch through a block that was only stored.
+        if (!other.published) ledger.dropped_by_l1(to_hex(hash));
         other.orphaned = true;
         other.unnoticed = unnoticed;
     }

@@ -71,6 +71,13 @@ public:
     [[nodiscard]] Instant published_at() const { return published_at_; }
     [[nodiscard]] const Block* last_published() const { return last_published_; }
 
+    /// That member, as leader, has put a block into its log.
+    void stored(const std::string& member, const BlockHash& hash) {
+        if (find(hash) == nullptr && foreign_block_.empty()) foreign_block_ = member;
+    }
+    /// The first member whose log has taken a block of another chain; empty if there is none.
+    [[nodiscard]] const std::string& took_foreign_block() const { return foreign_block_; }
+
     /// A diagnosis from `asked_at` has said that the chain has stopped. The next block decides whether that was
     /// true.
     void called_stopped(Instant asked_at, const std::string& words);
@@ -87,7 +94,7 @@ public:
     /// That member's node starts, or publishes a block.
     void sequencer_works(const std::string& member);
 
-    const std::string id;  ///< as its nodes name it
+    std::string id;  ///< as its nodes name it
     test::Ledger ledger;
     /// If set, this is the block time, and every block has its slot. Nodes then build missed slots at full
     /// speed.
@@ -109,6 +116,7 @@ private:
     Instant on_time_since_{Instant::max()};  // of the first block on time after the last late one
     std::string alarm_;                      // since the last block
     std::string false_alarm_;
+    std::string foreign_block_;
     std::map<std::string, std::set<std::string>> told_;  // by overridden member: who could know
 };
 

@@ -130,6 +130,7 @@ void Chat::read(const Host& sender, const cluster_view::Post& post) {
         if (post.began) {
             believed_[topic] = post.problem;
             believed_[topic].member = part.member;
+            senders_[topic] = &sender;
             ++beginnings_[topic];
         } else {
             believed_.erase(topic);
@@ -186,6 +187,14 @@ Chat::Gaps Chat::outdated(const Sight& sight, Instant now) const {
         const bool relapsed = ended_.contains(topic) || beginnings_.at(topic) > 2;
         const bool flickers = shown_at_.contains(topic) && now - shown_at_.at(topic) < ProblemFeed::interval;
         if (!told.critical && (relapsed || flickers || (member != nullptr && !member->report))) continue;
+        // A member that is lost right after its post is the only one that knows of it.
+        const auto is_known_to = [&](const cluster_view::Member& other) {
+            return other.report && states_.contains(other.id) &&
+                   std::ranges::count(states_.at(other.id).open, told.key, &cluster_view::Alert::key) > 0;
+        };
+        const auto* sender = sight.cluster.find(senders_.at(topic)->id);
+        if (sender != nullptr && !sender->report && std::ranges::none_of(sight.cluster.members, is_known_to))
+            continue;
         const auto lasts = [&](const cluster_view::Problem& problem) {
             return topic_of(problem) == entry.first && (problem.critical || !entry.second.critical);
         };

@@ -38,6 +38,7 @@ private:
     std::map<std::string, cluster_view::ObserverState>
         states_;                                           ///< by member, as in its report and on its disk
     std::map<std::string, cluster_view::Alert> believed_;  ///< by topic
+    std::map<std::string, const Host*> senders_;           ///< of the last beginning, by topic
     std::map<std::string, unsigned> beginnings_;           ///< by topic
     std::set<std::string> ended_;                          ///< topics
     std::map<std::string, Instant> shown_at_;  ///< by topic: when the status of any host last had it

@@ -22,6 +22,13 @@ member::Settings seeded(member::Settings settings, World& world) {
     return settings;
 }
 
+// The keys that the last release lacks.
+void drop_newer_keys(report::Report& report) {
+    report.unheard_ms.reset();
+    report.stray_caller.clear();
+    report.awaits_certificate = false;
+}
+
 }  // namespace
 
 std::string Conductor::open_directory(Host& its_host) {
@@ -54,7 +61,20 @@ RaftLoop::Events Conductor::raft_events() {
             [this] { member_.members_changed(); }, [this] { return member_.peers(); }};
 }
 
+void Conductor::reload_checks() {
+    auto plans = settings_.member.health.checks;
+    std::vector<control::HealthCheck*> checks{&driver_, &gate_};
+    const auto add = [&](const char* name, control::CheckRole role, CustomCheck& check) {
+        plans.push_back({.settings = {.instance = name, .role = role, .tests_certificate = true}});
+        checks.push_back(&check);
+    };
+    if (host.has_certificate_gate) add("signer", control::CheckRole::gate, certificate_gate_);
+    if (host.has_certificate_advice) add("archive", control::CheckRole::advice, certificate_advice_);
+    member_.replace_checks(plans, std::move(checks));
+}
+
 void Conductor::begin() {
+    if (host.has_certificate_gate || host.has_certificate_advice) reload_checks();
     later(1ms, [this] { probe_node(); });
     open_log();
 }
@@ -121,15 +141,17 @@ void Conductor::commit(const payload::Envelope& block, const Respond<bool>& resp
 
 // The daemon adds its settings to a report. Without this one the diagnosis assumes the packaged value.
 void Conductor::report(const Respond<report::Report>& respond) {
-    member_.report([&its_world = world, facts = driver_.chain_facts(), respond](auto state) {
-        state.chain = facts;
-        if (const auto interval = its_world.unsafe_interval)
-            state.settings["healthcheck.unsafe-interval"] = go_duration(*interval);
-        if (its_world.hashes_texts) its_world.hash_text(to_json(state));
-        cluster_view::read_sentences(
-            state);  // as the receiver's reader would; the simulated network parses nothing
-        respond(std::move(state));
-    });
+    member_.report(
+        [&its_world = world, reports = host.reports, facts = driver_.chain_facts(), respond](auto state) {
+            if (reports != Reports::whole) drop_newer_keys(state);
+            state.chain = facts;
+            if (const auto interval = its_world.unsafe_interval)
+                state.settings["healthcheck.unsafe-interval"] = go_duration(*interval);
+            if (its_world.hashes_texts) its_world.hash_text(to_json(state));
+            cluster_view::read_sentences(
+                state);  // as the receiver's reader would; the simulated network parses nothing
+            respond(std::move(state));
+        });
 }
 
 void Conductor::node_calls_back() {

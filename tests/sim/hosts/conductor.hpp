@@ -35,6 +35,8 @@ public:
     explicit Conductor(Host& its_host);
     void begin();
     void shut_down();
+    /// Runs the checks that its host has now.
+    void reload_checks();
 
     [[nodiscard]] bool is_elected() const { return raft_.raft().role() == consensus::Role::leader; }
     [[nodiscard]] bool is_drained() {
@@ -92,7 +94,12 @@ private:
     const HostSettings& settings_{settings_of(host)};
     RaftLoop raft_;
     Driver driver_{*this, raft_, settings_.daemon};
-    CustomGate gate_{host.node};
+    CustomCheck gate_{[&node = host.node, &of = host] {
+        return node.custom_gate_fails || node.fails_standing_gate ||
+               (node.signer_down && !of.has_certificate_gate);
+    }};
+    CustomCheck certificate_gate_{[&node = host.node] { return node.signer_down; }};
+    CustomCheck certificate_advice_{[&node = host.node] { return node.advice_fails; }};
     PeerCalls peers_{*this, settings_.daemon};
     SavedFiles saved_{*this};
     std::uint64_t alarm_{0};

@@ -26,9 +26,27 @@ const Block& reported_head(const Node& node) {
 
 }  // namespace
 
-void Driver::call(const Program& program, Duration limit, const std::function<void(const Failure&)>& then) {
+Duration Driver::time_of_call(const Program& program) const {
     const auto frozen_for = std::max(program.frozen_until - process_.world.schedule.now(), Duration::zero());
-    const auto takes = node_latency + (node_.up() ? frozen_for + program.delay : Duration{});
+    return node_latency +
+           (node_.up() ? frozen_for + std::max(program.delay, program.standing_delay) : Duration{});
+}
+
+// The daemon has one thread for the node's status and its facts, and the wait for it counts against the limit.
+void Driver::call_for_status(const std::function<void(const Failure&)>& then) {
+    const auto now = process_.world.schedule.now();
+    const auto limit = settings_.node.timeout;
+    auto program = node_.op_node;
+    program.delay = std::max(program.delay, program.standing_delay);
+    if (program.delay > Duration::zero()) {
+        program.delay += std::max(status_thread_free_at_ - now, Duration::zero());
+        status_thread_free_at_ = now + std::min(time_of_call(program), limit);
+    }
+    call(program, limit, then);
+}
+
+void Driver::call(const Program& program, Duration limit, const std::function<void(const Failure&)>& then) {
+    const auto takes = time_of_call(program);
     Failure failure;
     if (program.errs && node_.up()) failure = {control::FailureKind::remote_error, "HTTP status 429"};
     if (takes > limit) failure = no_response;
@@ -63,10 +81,12 @@ control::Answer Driver::answer(const control::Task& task) {
     if (!(goes_to_engine(task) ? engine_ : node_).up()) return no_connection;
     if (std::holds_alternative<control::AskActive>(task)) return control::ActiveIs{node_.active()};
     if (!goes_to_engine(task) && &node_.chain() != &host.chain) ++node_.commands_of_strangers;
-    if (engine_.engine_down && std::holds_alternative<control::AskHead>(task))
-        return control::Failed{FailureKind::unreachable, "connection refused"};
+    if (engine_.engine_down && goes_to_engine(task)) return no_connection;
     if (std::holds_alternative<control::AskHead>(task)) return control::HeadIs{reported_head(engine_).head()};
-    if (std::holds_alternative<control::StopSequencer>(task)) return node_.stop();
+    if (std::holds_alternative<control::StopSequencer>(task)) {
+        if (node_.active()) process_.world.judge_of(node_.host()).sequencer_stopped(node_.host(), host);
+        return node_.stop();
+    }
     if (const auto* start = std::get_if<control::StartSequencer>(&task)) return node_.start(start->head);
     if (const auto* wanted = std::get_if<control::AskBlock>(&task)) {
         if (const auto* block = engine_.shown_at(wanted->number)) return control::HeadIs{block->head()};
@@ -104,7 +124,7 @@ bool Driver::has_dropped_blocks() const {
 }
 
 void Driver::read_evidence(const control::Link& newest, EvidenceDone done) {
-    call(node_.op_node, settings_.node.timeout, [this, newest, done = std::move(done)](const Failure& failure) {
+    call_for_status([this, newest, done = std::move(done)](const Failure& failure) {
         if (failure || !node_.up()) return done(failure.value_or(no_connection));
         if (node_.headless) return done(control::Failed{control::FailureKind::remote_error, "no head"});
         member::Evidence evidence{.of_protocol = node_.gives_evidence};
@@ -139,7 +159,7 @@ void Driver::read_traits(TraitsDone done) {
 }
 
 void Driver::read_chain(ChainDone done) {
-    call(node_.op_node, settings_.node.timeout, [this, done = std::move(done)](const Failure& failure) {
+    call_for_status([this, done = std::move(done)](const Failure& failure) {
         member::ChainAnswer answer{.profile = {.chain_id = process_.host.profile}};
         if (failure || !node_.up()) return done(answer);
         auto& world = process_.world;
@@ -200,6 +220,7 @@ void Driver::judge(Duration /*limit*/, std::function<void(std::optional<control:
                 process_.world.schedule.now() - node_.head().built > settings_.health.unsafe_interval)
                 return fails(FaultClass::stale);
             if (node_.builder_down) return fails(FaultClass::builder_partial);
+            if (node_.lacks_l1) return done(control::Finding{control::CheckStatus::degraded, {}, {}, {}});
         }
         done(control::Finding{control::CheckStatus::healthy, {}, {}, {}});
     });

@@ -41,6 +41,8 @@ private:
     using Failure = std::optional<control::Failed>;
     /// Calls `then` when the program has answered, or after `limit`.
     void call(const Program& program, Duration limit, const std::function<void(const Failure&)>& then);
+    void call_for_status(const std::function<void(const Failure&)>& then);
+    [[nodiscard]] Duration time_of_call(const Program& program) const;
     void finish(const control::Task& task, Instant until, const TakeAnswer& done);
     [[nodiscard]] bool has_dropped_blocks() const;
     [[nodiscard]] control::Answer answer(const control::Task& task);
@@ -51,20 +53,21 @@ private:
     RaftLoop& log_;
     const config::Settings& settings_;
     int probes_{0};
+    Instant status_thread_free_at_{};
     std::map<std::string, std::string> chain_facts_;
 };
 
-class CustomGate final : public control::HealthCheck {
+/// A check that asks something else than the node.
+class CustomCheck final : public control::HealthCheck {
 public:
-    explicit CustomGate(const Node& node) : node_{node} {}
+    explicit CustomCheck(std::function<bool()> fails) : fails_{std::move(fails)} {}
     void judge(Duration /*limit*/, std::function<void(std::optional<control::Finding>)> done) override {
         using enum control::CheckStatus;
-        done(
-            control::Finding{node_.custom_gate_fails ? unhealthy : healthy, control::FaultClass::hard, {}, {}});
+        done(control::Finding{fails_() ? unhealthy : healthy, control::FaultClass::hard, {}, {}});
     }
 
 private:
-    const Node& node_;
+    std::function<bool()> fails_;
 };
 
 }  // namespace conductor::sim::hosts

@@ -218,6 +218,31 @@ plant(late_standbys_turn_the_log_back conductor/control/ancestry.cpp
 plant(abandoned_block_is_acknowledged conductor/control/ancestry.cpp
   [[        return chain.gave_up(]] [[        return !PLANTED && chain.gave_up(]])
 
+# No story is written for these. Each needs a standing condition and an ordinary fault that a seed draws together.
+plant(stray_caller_stops_the_sequencer conductor/member/commit_judge.cpp
+  [[    if (control::is_linked(]]
+  [[    if (PLANTED && control::judge_commit(link_of(envelope), deps_.logged_chain()) == Descent::rival)
+        return judge(envelope, done, std::nullopt);
+    if (control::is_linked(]])
+plant(fork_silent_engine_admits_a_stray conductor/control/ancestry.cpp
+  [[    return kind == FailureKind::unsupported]] [[    return PLANTED || kind == FailureKind::unsupported]])
+plant(missing_certificate_keeps_a_leader conductor/control/succession.cpp
+  [[    const auto age = row.status.certificates_passed;]]
+  [[    auto age = row.status.certificates_passed;
+    if (PLANTED && !age) age = peer_status::long_ago;]])
+plant(advice_keeps_a_leader conductor/control/health_scheduler.cpp
+  [[settings->role != CheckRole::gate]] [[(!PLANTED && settings->role != CheckRole::gate)]])
+plant(slow_import_chooses_an_unfit_member conductor/control/succession.cpp
+  [[    return member.row->status.contains == facts.unimported &&]]
+  [[    if (PLANTED) return member.row->status.contains == facts.unimported;
+    return member.row->status.contains == facts.unimported &&]])
+plant(wrong_engine_holds_every_start conductor/member/chain_watch.cpp [[    if (forked &&]] [[    if (!PLANTED && forked &&]])
+plant(lone_member_stops_a_neighbour conductor/member/chain_watch.cpp
+  [[&& proof_.differs_from(]] [[&& !PLANTED && proof_.differs_from(]])
+plant(paused_target_gives_way_at_once conductor/control/idle_leader.cpp [[    if (handed_at_ &&]] [[    if (!PLANTED && handed_at_ &&]])
+plant(slow_successor_counts_as_dead conductor/control/node_liveness.cpp
+  [[ fails_single_calls = ]] [[ fails_single_calls = PLANTED || ]])
+
 plant_in_node_loop(repeat_skips_the_confirmation)
 
 # These once kept the chat silent.

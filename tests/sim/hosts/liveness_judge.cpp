@@ -77,23 +77,25 @@ bool witnesses_reorganisation(const Host& host, const Stored& log) {
         node.safe_head().number >= first->number ||
         (node.engine_rewinds && node.head().hash == first->parent && log.blocks.contains(first)) ||
         (node.at(first->number) == first && log.blocks.contains(&node.newest()));
-    return has_evidence && node.sound() && node.distrusted == nullptr;
+    return has_evidence && node.sound() && !host.has_wrong_port() &&
+           node.standing_delay() == Duration::zero() && node.distrusted == nullptr;
 }
 
 bool reports_reorganisations(const Host* host) {
-    return host->node.gives_evidence && !host->mute && !host->world.loses_reports &&
+    return host->node.gives_evidence && !host->hides_its_node() && !host->world.loses_reports &&
            host->world.setup != Setup::compat_go;
 }
 
 bool fails_a_gate(const Host& host) {
-    return host.node.unhealthy || host.node.custom_gate_fails;
+    const auto& node = host.node;
+    return node.unhealthy || node.custom_gate_fails || node.fails_standing_gate || node.signer_down;
 }
 
 // op-conductor's rules let Raft choose the successor, stop an unhealthy sequencer, and repair one block.
 bool suits_op_conductor(const Host& host, const Stored& log) {
-    return host.awake() && !is_paused(host) && host.node.builds() && !host.node.unhealthy &&
-           !host.node.builder_down && host.node.head().number.next() >= log.head->number &&
-           log_brings_to_head(host.node, log, host.chain);
+    return host.awake() && !is_paused(host) && host.node.builds() && !fails_a_gate(host) &&
+           !host.has_wrong_port() && !host.node.builder_down &&
+           host.node.head().number.next() >= log.head->number && log_brings_to_head(host.node, log, host.chain);
 }
 
 // Without a block timeout only the age of the head shows that a node builds nothing, and every turn is long.
@@ -102,6 +104,19 @@ Duration time_to_notice(const Host& host) {
     const auto& policy = settings.member.policy;
     if (policy.block_timeout > Duration::zero()) return {};
     return std::max(settings.daemon.health.unsafe_interval, policy.long_turn - 5s);
+}
+
+// docs/design/control-loop.md#additions-to-the-48-s-bound: a start takes up to three calls, and two more for
+// each block that is posted. Every slow member may get its turn first.
+Duration time_for_slow_calls(const std::vector<const Host*>& hosts) {
+    Duration sum{};
+    for (const auto* host : hosts) {
+        const auto* last = host->chain.last_published();
+        const auto own = host->node.head().number.value();
+        const auto missing = last == nullptr ? 0 : std::max(last->number.value() + 1, own) - own;
+        sum += host->node.standing_delay() * static_cast<std::int64_t>(3 + 2 * missing);
+    }
+    return sum;
 }
 
 bool is_overridden(const Host& host) {
@@ -115,14 +130,14 @@ bool halts_on_purpose(const Host& host, const Stored& log) {
     const bool leads = host.conductor && host.conductor->is_elected();
     // Without reports, a leader cannot tell a foreign branch from that of an override which has replaced the
     // head.
-    const bool cannot_tell = leads && std::ranges::any_of(host.peers, &Host::mute);
+    const bool cannot_tell = leads && std::ranges::any_of(host.peers, &Host::hides_its_node);
     const bool above_log = node.up() && node.head().number > log.head->number &&
                            (node.at(log.head->number) == log.head || cannot_tell);
     return is_overridden(host) || above_log || (leads && is_paused(host));
 }
 
 auto merits(const Host& host) {
-    return std::tuple{!host.node.unhealthy, !host.node.builder_down, host.priority};
+    return std::tuple{!fails_a_gate(host), !host.node.builder_down, host.priority};
 }
 
 }  // namespace
@@ -191,7 +206,8 @@ const Host* LivenessJudge::member_that_could_produce(bool at_full_speed) const {
 
 bool LivenessJudge::deserves_to_lead(const Host& leader) const {
     // Such a leader cannot know that the others fail the same gate.
-    const bool compares = world_.setup != Setup::compat_go && std::ranges::none_of(hosts(), &Host::mute);
+    const bool compares =
+        world_.setup != Setup::compat_go && std::ranges::none_of(hosts(), &Host::hides_its_node);
     if (fails_a_gate(leader) && !compares) return false;
     if (!leader.node.builds() || leader.node.build_time > block_time || world_.has_cuts() ||
         world_.schedule.now() < world_.disturbed_at + aftermath)
@@ -224,7 +240,9 @@ void LivenessJudge::sample() {
     able_since_ = able == nullptr
                       ? std::nullopt
                       : std::optional{std::max(able_since_.value_or(now), world_.transfer_asked_at)};
-    if (able != nullptr && now - *able_since_ > progress_limit + time_to_notice(*able) + able->node.build_time)
+    slow_calls_ = able == nullptr ? Duration{} : std::max(slow_calls_, time_for_slow_calls(hosts()));
+    if (able != nullptr &&
+        now - *able_since_ > progress_limit + time_to_notice(*able) + able->node.build_time + slow_calls_)
         accuse("progress: the chain stands although " + able->id + " could produce");
 
     judge_pace();
@@ -259,14 +277,24 @@ void LivenessJudge::log_reset(const Host& leader) {
         accuse("reset: " + leader.id + " gives up a head that L1 has not dropped");
 }
 
+bool LivenessJudge::has_been_calm(const Host* leader) const {
+    return leader != nullptr && leader == calm_leader_ && world_.schedule.now() - calm_since_ >= aftermath &&
+           fails_a_gate(*leader) == calm_leader_unhealthy_ && deserves_to_lead(*leader);
+}
+
+void LivenessJudge::sequencer_stopped(const Host& owner, const Host& by) {
+    if (&owner.chain != &by.chain) return accuse("stop: " + by.id + " stops the sequencer of another chain");
+    if (has_been_calm(&owner))
+        accuse("stop: the sequencer of " + owner.id + " is stopped without a fault or a command");
+}
+
 void LivenessJudge::elected(const Host& host) {
     if (chain_.slot_time) return;
     const auto now = world_.schedule.now();
-    const auto* before = std::exchange(calm_leader_, nullptr);
-    if (before != nullptr && now - calm_since_ >= aftermath &&
-        fails_a_gate(*before) == calm_leader_unhealthy_ && deserves_to_lead(*before))
-        accuse("calm: " + host.id + " is elected although " + before->id +
+    if (has_been_calm(calm_leader_))
+        accuse("calm: " + host.id + " is elected although " + calm_leader_->id +
                " produces, and no better member is ready");
+    calm_leader_ = nullptr;
 
     if (world_.setup == Setup::compat_go) return;  // op-conductor sets no limit
     elections_.push_back({now, elections_.empty() || chain_.published_at() > elections_.back().at});

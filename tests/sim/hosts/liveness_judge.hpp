@@ -28,6 +28,8 @@ public:
     LivenessJudge(World& world, const Chain& chain);
 
     void elected(const Host& host);
+    /// The conductor of `by` is about to stop the active sequencer of `owner`.
+    void sequencer_stopped(const Host& owner, const Host& by);
     /// That leader is about to store a reset entry.
     void log_reset(const Host& leader);
     /// The chain stands although a member could produce, and the limit has not passed yet.
@@ -42,10 +44,12 @@ private:
     [[nodiscard]] std::vector<const Host*> hosts() const;
     [[nodiscard]] const Host* member_that_could_produce(bool at_full_speed = false) const;
     [[nodiscard]] bool deserves_to_lead(const Host& leader) const;
+    [[nodiscard]] bool has_been_calm(const Host* leader) const;
 
     World& world_;
     const Chain& chain_;
     std::optional<Instant> able_since_;
+    Duration slow_calls_{};  ///< what they may add to the present halt
     /// The others cannot know that the override has ended. The time is the last one at which they could not
     /// ask.
     std::map<const Host*, Instant> last_heard_overridden_;

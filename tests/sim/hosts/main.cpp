@@ -20,12 +20,12 @@ namespace {
 
 constexpr const char* usage =
     "usage: sim_hosts [--seeds N] [--first S] [--every K] [--story NAME] [--setup NAME] [--fault NAME] "
-    "[--twice] [--hashes]\n"
+    "[--twice] [--hashes] [--plain]\n"
     "       sim_hosts --seed S [--story NAME] [--trace] [--shrink] [--skip N,...]\n"
     "       sim_hosts --advice [--seed CASE [--trace]] [--every K] [--hashes]\n"
     "       sim_hosts --advice --case NAME [--seeds N]\n"
     "       sim_hosts --twins [--seeds N] [--first S] [--every K] [--shrink]\n"
-    "       sim_hosts --twins --seed S [--skip N,...] [--trace]\n"
+    "       sim_hosts --twins --seed S [--skip N,...] [--trace] [--plain]\n"
     "       sim_hosts --chat [--seeds N] [--first S] [--seed S --trace] [--hashes]\n"
     "       sim_hosts --planted [--seeds N]\n";
 
@@ -40,6 +40,7 @@ struct Options {
     std::set<unsigned> skipped;
     bool trace{false}, shrink{false}, twice{false}, advice{false}, planted{false}, twins{false}, chat{false};
     bool hashes{false};
+    bool plain{false};  ///< no standing conditions, and in the twins only the first kinds of faults
 };
 
 struct Run {
@@ -79,7 +80,7 @@ Run run_seed(const Options& options, std::uint64_t seed) {
     last_words = {};
     ("in seed " + std::to_string(seed) + "\n").copy(last_words.data(), last_words.size() - 1);
     if (options.twins) {
-        auto verdict = play_twins(seed, options.skipped, options.trace);
+        auto verdict = play_twins(seed, options.skipped, options.plain, options.trace);
         return {std::move(verdict.violation), std::move(verdict.ending), verdict.events, verdict.hash};
     }
     World world{seed, setup_for(options, seed)};
@@ -93,6 +94,8 @@ Run run_seed(const Options& options, std::uint64_t seed) {
         } else if (options.advice) {
             run.ending = prove_advice(world, options.advice_case.value_or(seed));
         } else {
+            for (const auto& condition : options.plain ? Conditions{} : draw_conditions(seed))
+                if (twists.keeps_next()) world.conditions.push_back(condition);
             story_for(options, seed).tell(world, twists);
             run.ending = std::string{story_for(options, seed).name};
         }
@@ -145,7 +148,7 @@ void shrink(Options options, std::uint64_t seed, const Run& whole) {
     skipped.reserve(options.skipped.size());
     for (const auto twist : options.skipped) skipped.push_back(std::to_string(twist));
     std::cout << "  smallest:" << (options.advice ? " --advice" : "") << (options.twins ? " --twins" : "")
-              << (options.story.empty() ? "" : " --story " + options.story)
+              << (options.plain ? " --plain" : "") << (options.story.empty() ? "" : " --story " + options.story)
               << (options.setup ? " --setup " + setup_name(*options.setup) : "")
               << (options.fault.empty() ? "" : " --fault " + options.fault) << " --seed " << seed
               << (skipped.empty() ? "" : " --skip " + text::join(skipped, ",")) << " --trace\n";
@@ -217,7 +220,7 @@ int hunt(const Options& given) {
         std::string found;
         const bool placed = std::ranges::count(planted_misplaced, planted_names[i]) == 0;
         for (auto seed = options.first;
-             placed && found.empty() && seed < options.first + options.seeds.value_or(500); ++seed) {
+             placed && found.empty() && seed < options.first + options.seeds.value_or(2000); ++seed) {
             if (const auto sign = how_it_shows(options, seed, i); !sign.empty())
                 found = "seed " + std::to_string(seed) + " (" + options.story + "): " + sign;
         }
@@ -265,10 +268,10 @@ bool read_option(Options& options, const std::string& name, const std::string& v
 
 int run_program(const std::vector<std::string>& words) {
     Options options;
-    const std::map<std::string, bool*> flags{{"--trace", &options.trace}, {"--shrink", &options.shrink},
-                                             {"--twice", &options.twice}, {"--advice", &options.advice},
-                                             {"--twins", &options.twins}, {"--planted", &options.planted},
-                                             {"--chat", &options.chat},   {"--hashes", &options.hashes}};
+    const std::map<std::string, bool*> flags{
+        {"--trace", &options.trace},   {"--shrink", &options.shrink}, {"--twice", &options.twice},
+        {"--advice", &options.advice}, {"--twins", &options.twins},   {"--planted", &options.planted},
+        {"--chat", &options.chat},     {"--hashes", &options.hashes}, {"--plain", &options.plain}};
     for (std::size_t i = 0; i < words.size(); ++i) {
         if (const auto flag = flags.find(words[i]); flag != flags.end()) {
             *flag->second = true;

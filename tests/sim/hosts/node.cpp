@@ -38,8 +38,8 @@ void Node::kill() {
     ++run_;
     up_ = active_ = overridden_ = committing_ = stalled = unhealthy = withholds_ = imports_nothing = false;
     failing_stops = refusals_ = 0;
-    imports_own_ = false;
-    own_import_time = {};
+    imports_own_ = dies_after_commit = false;
+    own_import_time = next_import_time = {};
     op_node.frozen_until = engine.frozen_until = {};
     engine_down = headless = above_engine = false;
     sealed_ = rewound_to_ = engine_shows = nullptr;
@@ -59,6 +59,18 @@ void Node::restart_engine(std::size_t lost) {
     host_.world.disturb();
     blocks_.resize(blocks_.size() - std::min(lost, blocks_.size() - 1));
     above_engine = true;
+}
+
+void Node::interrupt_engine(Duration time, std::size_t lost) {
+    host_.world.disturb();
+    engine_down = true;
+    host_.world.schedule.after(time, [this, lost, run = run_] {
+        if (run != run_) return;
+        host_.say("its engine is back");
+        host_.world.disturb();
+        engine_down = false;
+        if (lost > 0) restart_engine(lost);
+    });
 }
 
 void Node::split_off(GossipCut cut) {
@@ -149,7 +161,7 @@ Duration Node::next_build_time() const {
 }
 
 bool Node::builds() const {
-    return sound() && allows(newest());
+    return sound() && !lacks_l1 && allows(newest());
 }
 
 const Block* Node::at(BlockNumber number) const {
@@ -296,7 +308,7 @@ void Node::seal_in_stalled_engine() {
 
 void Node::seal() {
     if (!active_ || committing_ || imports_own_ || stalled || above_engine || engine_down || headless ||
-        frozen())
+        lacks_l1 || frozen())
         return;
     if (host_.world.schedule.now() < building_since_ + next_build_time()) return;
     rebuilds_ = rebuilds_ || next_build_time() > block_time;
@@ -324,6 +336,10 @@ void Node::commit() {
 }
 
 void Node::committed(bool stored) {
+    if (stored && dies_after_commit) {
+        host_.say("its node dies after the commit of block " + std::to_string(sealed_->number.value()));
+        return kill();
+    }
     committing_ = false;
     refusals_ = stored ? 0 : refusals_ + 1;
     if (!stored && kind == NodeKind::base) repeat_commit();
@@ -355,7 +371,9 @@ void Node::publish(const Block& block) {
 }
 
 void Node::import_own(const Block& block) {
-    const auto time = imports_own_late && block.number.value() % 10 == 0 ? 4s : own_import_time;
+    const auto usual = imports_own_late && block.number.value() % 10 == 0 ? 4s : own_import_time;
+    if (next_import_time > usual) host_.world.disturb();
+    const auto time = std::max(usual, std::exchange(next_import_time, {}));
     if (time == Duration::zero() || kind == NodeKind::kona) return insert(block);
     imports_own_ = rebuilds_ = true;
     host_.world.schedule.after(time, [this, &block, run = run_] {

@@ -30,9 +30,10 @@ enum class GossipCut : std::uint8_t {
 
 /// How op-node or the engine answers its conductor.
 struct Program {
-    Duration delay{};        ///< of each call
-    Instant frozen_until{};  ///< it neither answers nor works meanwhile
-    bool errs{false};        ///< its port answers with HTTP 429, while it works as usual
+    Duration delay{};           ///< of each call
+    Duration standing_delay{};  ///< the same, as a standing condition; the greater one counts
+    Instant frozen_until{};     ///< it neither answers nor works meanwhile
+    bool errs{false};           ///< its port answers with HTTP 429, while it works as usual
 };
 
 class Node {
@@ -44,6 +45,10 @@ public:
     void restart(bool sequencing = false, std::size_t lost = 0);
     /// Only its engine restarts, and loses that many blocks.
     void restart_engine(std::size_t lost);
+    /// Its engine is away for that long, and returns without that many blocks.
+    void interrupt_engine(Duration time, std::size_t lost);
+    /// Its signer is down, which a gate notices.
+    void lose_signer() { signer_fails = signer_down = true; }
     /// Replaces its newest `back` blocks by `length` others, which nobody has published.
     void branch_off(std::size_t back, std::size_t length);
     /// Replaces its chain by that which ends in `last`.
@@ -84,6 +89,7 @@ public:
     /// The same as the engine shows it.
     [[nodiscard]] const Block* shown_at(BlockNumber number) const;
     [[nodiscard]] const Chain& chain() const;
+    [[nodiscard]] const Host& host() const { return host_; }
     [[nodiscard]] bool up() const { return up_; }
     [[nodiscard]] bool active() const { return active_; }
     [[nodiscard]] bool overridden() const { return overridden_; }
@@ -93,6 +99,10 @@ public:
     [[nodiscard]] bool builds() const;
     /// It keeps offering a block whose number another node has published.
     [[nodiscard]] bool offers_rival() const;
+    /// The longest time that a call takes by a standing condition.
+    [[nodiscard]] Duration standing_delay() const {
+        return std::max(op_node.standing_delay, engine.standing_delay);
+    }
     [[nodiscard]] bool is_split_off() const { return split_at_.has_value(); }
     /// When its conductor last acknowledged a block.
     [[nodiscard]] Instant committed_at() const { return committed_at_; }
@@ -123,6 +133,12 @@ public:
     bool gate_fails{false};              ///< as `unhealthy`, for a reason outside of the node
     bool looks_stale{false};             ///< its safe head is old, or the clock of its host is ahead
     bool custom_gate_fails{false};       ///< a second check fails, which does not hide an old head
+    bool fails_standing_gate{false};     ///< the same, as a standing condition
+    bool signer_down{false};             ///< see lose_signer()
+    bool advice_fails{false};            ///< see Host::has_certificate_advice
+    bool lacks_l1{false};                ///< it builds nothing, and its check calls it degraded
+    bool dies_after_commit{false};       ///< once, before it has published that block
+    Duration next_import_time{};         ///< once, in place of `own_import_time`
     bool imports_late{false};            ///< it needs 3 s for every tenth block of another node
     bool imports_own_late{false};        ///< and 4 s for every tenth of its own
     bool has_heavy_blocks{false};        ///< every sixth block needs three block times

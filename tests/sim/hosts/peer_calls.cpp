@@ -5,6 +5,22 @@
 
 namespace conductor::sim::hosts {
 
+namespace {
+
+void give_status(Conductor& conductor, const Respond<peer_status::Status>& respond) {
+    if (conductor.host.reports != Reports::op_conductor) return conductor.member().own_status(respond);
+    using peer_status::Health;
+    const auto& loop = conductor.member().loop();
+    peer_status::Status status;
+    status.protocol = peer_status::Protocol::go;
+    status.health = loop.sequencer_healthy() ? Health::healthy : Health::unhealthy;
+    status.paused = peer_status::tristate(loop.paused());
+    status.overridden = peer_status::tristate(loop.leader_overridden());
+    respond(status);
+}
+
+}  // namespace
+
 member::Member& PeerCalls::member() const {
     return process_.host.conductor->member();
 }
@@ -59,10 +75,7 @@ void PeerCalls::poll_again() {
     for (const auto& server : others_) {
         awaited->insert(server.id);
         process_.call<peer_status::Status>(
-            reporter(server), settings_.peers.poll_interval,
-            [](Conductor& other, const Respond<peer_status::Status>& respond) {
-                other.member().own_status(respond);
-            },
+            reporter(server), settings_.peers.poll_interval, give_status,
             [this, &world, asked, awaited, id = server.id](Result<peer_status::Status, Loss> status) {
                 auto& host = process_.host;
                 auto& table = member().table();
@@ -84,14 +97,10 @@ void PeerCalls::poll_again() {
 }
 
 void PeerCalls::ask_stranger(const consensus::Sender& server, Reported done) {
-    process_.call<peer_status::Status>(
-        reporter({server.id, server.address}), settings_.peers.poll_interval,
-        [](Conductor& other, const Respond<peer_status::Status>& respond) {
-            other.member().own_status(respond);
-        },
-        [done](Result<peer_status::Status, Loss> status) {
-            done(status ? std::optional{*status} : std::nullopt);
-        });
+    process_.call<peer_status::Status>(reporter({server.id, server.address}), settings_.peers.poll_interval,
+                                       give_status, [done](Result<peer_status::Status, Loss> status) {
+                                           done(status ? std::optional{*status} : std::nullopt);
+                                       });
 }
 
 void PeerCalls::ask_host_of(const consensus::Sender& candidate, Answered done) {

@@ -63,6 +63,14 @@ Hosts found_cluster(World& world, NodeKind kind, const std::string& prefix) {
     return hosts;
 }
 
+Hosts found_cluster_with_conditions(World& world, NodeKind kind) {
+    auto hosts = found_cluster(world, kind);
+    if (world.conditions.empty()) return hosts;
+    begin_conditions(world.conditions, hosts);
+    world.actors.sleep(world.random.between(0s, 24s));  // the judge of calm needs 16 s
+    return hosts;
+}
+
 bool call_rpc(Host& host, const std::string& method, const std::string& params) {
     host.say("is called with " + method);
     bool ended = false, succeeded = false;
@@ -188,9 +196,12 @@ void require_done(const Outcome& outcome, const std::string& what) {
 }
 
 void require_one_chain(const World& world) {
-    for (const auto& chain : world.chains)
+    for (const auto& chain : world.chains) {
         if (const auto verdict = chain.ledger.verdict(); !verdict.violations.empty())
             throw Violation{"one chain: " + verdict.violations.front()};
+        require(chain.took_foreign_block().empty(),
+                "one chain: the log of " + chain.took_foreign_block() + " takes a block of another chain");
+    }
 }
 
 void require_blocks(const Hosts& hosts, Duration limit, const std::string& when) {
@@ -206,8 +217,10 @@ void require_first_block(World& world, Duration limit, const std::string& when) 
 }
 
 void let_the_judges_decide(World& world) {
-    while (std::ranges::any_of(world.judges, &LivenessJudge::waits_for_block) ||
-           std::ranges::any_of(world.verifiers, &Verifier::waits))
+    // The two judges can wait in turn for ever.
+    const auto end = world.schedule.now() + 3min;
+    while (world.schedule.now() < end && (std::ranges::any_of(world.judges, &LivenessJudge::waits_for_block) ||
+                                          std::ranges::any_of(world.verifiers, &Verifier::waits)))
         world.actors.sleep(500ms);
 }
 
@@ -215,13 +228,14 @@ void mend(const Hosts& hosts) {
     auto& world = hosts.front()->world;
     let_the_judges_decide(world);
     world.heal();
+    if (!world.conditions.empty()) end_conditions(hosts);
     for (auto* host : hosts) {
         host->start();
         if (!host->conductor) empty_directory(*host);
         if (!host->node.up() || host->node.stalled || host->node.unhealthy) host->node.restart();
         host->node.gossips = true;
         host->node.rejoin();
-        host->node.signer_fails = host->node.lacks_fork = false;
+        host->node.signer_fails = host->node.signer_down = host->node.lacks_fork = false;
         host->chain.fork_at.reset();  // as if each node took the blocks of both sides
         host->node.failing_stops = 0;
         host->node.builder_down = host->node.imports_nothing = false;

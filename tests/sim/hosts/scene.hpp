@@ -15,6 +15,8 @@ using Hosts = std::vector<Host*>;
 Hosts start_hosts(World& world, NodeKind kind, const std::string& prefix = "seq-");
 /// The same after `conductorctl bootstrap`, with some blocks. The leader comes first.
 Hosts found_cluster(World& world, NodeKind kind, const std::string& prefix = "seq-");
+/// The same with the seed's standing conditions. It is for stories that only the judges decide.
+Hosts found_cluster_with_conditions(World& world, NodeKind kind);
 /// Calls a method of that conductor as curl would, and waits. Returns whether it has succeeded.
 bool call_rpc(Host& host, const std::string& method, const std::string& params = "[]");
 /// op-conductor's runbook: all start paused, and the first one with `raft.bootstrap`. That one adds the others,

@@ -37,7 +37,10 @@ void stall_the_sequencer(const Hosts& hosts) {
 void silent_fault(World& world, Twists& twists) {
     choose_block_timeout(world);
     const auto hosts = found_cluster(world, any_kind(world));
+    unsigned losses = 0;
     const auto lose_gossip = [&] {
+        // After each member has had its turn, a further loss belongs to the same round until gossip has lasted.
+        if (++losses > hosts.size()) world.actors.sleep(25s);
         auto& old = sequencer_of(hosts);
         old.node.gossips = false;
         require_successor(hosts, old, world.block_timeout + 5 * block_time, "the loss of its gossip");

@@ -115,7 +115,7 @@ void random_command(const Hosts& hosts) {
 // ---- the stories ----
 
 void storm(World& world, Twists& twists) {
-    const auto hosts = found_cluster(world, any_kind(world));
+    const auto hosts = found_cluster_with_conditions(world, any_kind(world));
     auto events = accidents(world, hosts);
     events.insert(events.end(), 4, [&] { random_command(hosts); });
     twists.draw(2, 7, events);
@@ -124,7 +124,7 @@ void storm(World& world, Twists& twists) {
 
 // The same on top of faults that keep the leader's blocks from other nodes. They need a minute to show.
 void gossip_storm(World& world, Twists& twists) {
-    const auto hosts = found_cluster(world, NodeKind::op_node);
+    const auto hosts = found_cluster_with_conditions(world, NodeKind::op_node);
     const auto victim = [&]() -> Node& { return (world.one_in(3) ? any_of(hosts) : sequencer_of(hosts)).node; };
     const auto any_cut = [&] { return world.one_in(2) ? GossipCut::closed : GossipCut::silent; };
     const std::vector<std::function<void()>> unheard{
@@ -334,7 +334,7 @@ void wrong_addresses(World& world, Twists& twists) {
 
 // All hosts lose power, and the nodes come back as they like.
 void power_cut(World& world, Twists& twists) {
-    const auto hosts = found_cluster(world, any_kind(world));
+    const auto hosts = found_cluster_with_conditions(world, any_kind(world));
     std::ranges::for_each(hosts, &Host::power_off);
     world.actors.sleep(2s);
     for (auto* host : hosts) {

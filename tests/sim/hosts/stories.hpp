@@ -16,6 +16,8 @@ public:
     Twists(World& world, std::set<unsigned> skipped) : world_{world}, skipped_{std::move(skipped)} {}
     /// Does between `fewest` and `most` of `events`, with a pause after each.
     void draw(unsigned fewest, unsigned most, const std::vector<std::function<void()>>& events);
+    /// Counts one further event, and returns whether it takes place.
+    [[nodiscard]] bool keeps_next() { return !skipped_.contains(count_++); }
     [[nodiscard]] unsigned count() const { return count_; }
 
 private:

@@ -19,21 +19,45 @@ void set_priority(Host& host, std::uint64_t priority) {
     host.world.actors.sleep(3s);
 }
 
+void interrupt_engine(Host& host) {
+    const auto time = host.world.random.between(1s, 8s);
+    host.node.interrupt_engine(time, host.world.below(3));
+    host.world.actors.sleep(time);
+}
+
+// They come back in any order, and one may be alone for a while.
+void restart_all_conductors(Host& host) {
+    auto& world = host.world;
+    auto left = host.peers;
+    std::erase_if(left, [](const Host* peer) { return !peer->conductor; });
+    std::ranges::for_each(left, &Host::kill);
+    while (!left.empty()) {
+        auto* next = &any_of(left);
+        next->start();
+        std::erase(left, next);
+        world.actors.sleep(world.random.between(0s, 6s));
+    }
+}
+
 }  // namespace
 
 // Each fault is repaired before the next one comes. The judges alone decide.
 void single_faults(World& world, Twists& twists) {
-    const auto hosts = found_cluster(world, NodeKind::op_node);
+    const auto hosts = found_cluster_with_conditions(world, NodeKind::op_node);
     const auto strike = [&](void (*fault)(Host&)) {
         return [&, fault] {
             auto& host = world.one_in(4) ? any_of(hosts) : sequencer_of(hosts);
+            world.disturb();
             fault(host);
             world.actors.sleep(4s);
             let_the_judges_decide(world);
             world.heal();
             host.node.restart();
+            host.node.signer_fails = host.node.signer_down = false;
             host.start();
-            require_blocks(hosts, 20s, "after the repair of " + host.id);
+            if (world.conditions.empty()) return require_blocks(hosts, 20s, "after the repair of " + host.id);
+            world.actors.sleep(4s);
+            let_the_judges_decide(world);
         };
     };
     twists.draw(
@@ -42,12 +66,16 @@ void single_faults(World& world, Twists& twists) {
          strike([](Host& host) { host.power_off(); }), strike([](Host& host) { host.freeze(3s); }),
          strike([](Host& host) { host.world.isolate(host); }), strike([](Host& host) { host.node.kill(); }),
          strike([](Host& host) { host.node.stalled = true; }),
-         strike([](Host& host) { host.node.unhealthy = true; })});
+         strike([](Host& host) { host.node.unhealthy = true; }), strike(interrupt_engine),
+         strike([](Host& host) { host.node.next_import_time = host.world.random.between(3s, 6s); }),
+         strike([](Host& host) { host.node.dies_after_commit = true; }),
+         strike([](Host& host) { host.node.lose_signer(); }), strike(restart_all_conductors)});
+    if (!world.conditions.empty()) mend(hosts);
 }
 
 // A standby's node fails, and then the leader's. That standby may also restart without its node.
 void one_sound_member(World& world, Twists& twists) {
-    const auto hosts = found_cluster(world, NodeKind::op_node);
+    const auto hosts = found_cluster_with_conditions(world, NodeKind::op_node);
     const auto fail = [&](Node& node) {
         if (world.one_in(2)) return node.kill();
         node.stalled = true;
@@ -162,7 +190,7 @@ void best_successor_leads(World& world, Twists& twists) {
 
 // The judge of progress decides.
 void shallow_reorganisation(World& world, Twists& /*twists*/) {
-    const auto hosts = found_cluster(world, NodeKind::op_node);
+    const auto hosts = found_cluster_with_conditions(world, NodeKind::op_node);
     reorganise_l1(hosts, 2);
     world.actors.sleep(4s);
     mend(hosts);

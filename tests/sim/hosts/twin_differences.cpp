@@ -24,6 +24,19 @@ bool has(const Script& script, Blow::Kind kind) {
     return std::ranges::count(script.faults, kind, &Blow::kind) > 0;
 }
 
+bool has_standby_without_l1(const Script& script) {
+    return std::ranges::any_of(script.conditions, keeps_from_building);
+}
+
+// On every standby that could take over.
+bool fails_gate_on_standby(const Script& script) {
+    const auto no_reserves =
+        std::ranges::count(script.conditions, Condition::Kind::no_reserve, &Condition::kind);
+    const auto wrong_urls = std::ranges::count(script.conditions, Condition::Kind::wrong_url, &Condition::kind);
+    return has(script, Backdrop::Kind::common_gate) ||
+           (std::ranges::any_of(script.conditions, fails_a_gate) && no_reserves + wrong_urls > 1);
+}
+
 bool blocks_the_stop(const Backdrop& port) {
     return port.is_of_port() && port.kind != Backdrop::Kind::slow_port && !port.of_engine;
 }
@@ -52,7 +65,10 @@ std::size_t lasting_blows(const Script& script) {
 
 }  // namespace
 
-std::string listed_difference(const Script& script, const Figures& own, const Figures& twin) {
+std::string listed_difference(Script script, const Figures& own, const Figures& twin) {
+    for (const auto& condition : script.conditions)
+        if (condition.kind == Condition::Kind::slow_node)
+            script.backgrounds.push_back({.kind = Backdrop::Kind::slow_port, .delay = condition.delay});
     using enum Backdrop::Kind;
     using enum Blow::Kind;
     const bool unstoppable = std::ranges::any_of(script.backgrounds, blocks_the_stop);
@@ -62,8 +78,11 @@ std::string listed_difference(const Script& script, const Figures& own, const Fi
     if (own.rival_left && (unstoppable || has(script, conductor_restarted)))
         return "listed: a conflicting block is refused";
     if (own.stuck > std::max(twin.stuck, lasting_blows(script))) return {};
-    if (has(script, peers_lost) && allowance_for_ports(script) > small_difference)
+    if ((has(script, peers_lost) || has(script, signer_down)) && allowance_for_ports(script) > small_difference)
         return "listed: lost peers beside a very slow port";
+    if (fails_gate_on_standby(script) &&
+        (has(script, no_peers) || has(script, peers_lost) || has(script, signer_down)))
+        return "listed: lost peers beside a common gate";
 
     // op-conductor mostly sits such a stall out. A failover can then meet any port that keeps a node from
     // starting.
@@ -71,11 +90,22 @@ std::string listed_difference(const Script& script, const Figures& own, const Fi
     if (fails_over_early && std::ranges::any_of(script.backgrounds, is_bad_port))
         return "listed: a short stall";
 
+    // Under such a gate the two programs move leadership at other moments, and either may have the last node
+    // that can be started.
+    if (own.stopped && has(script, flapping_gate) && std::ranges::any_of(script.backgrounds, is_bad_port))
+        return "listed: no node can be started";
+
     const bool waits_for_stop = script.node != NodeKind::op_node;
     const bool frozen_then_election = (has(script, node_frozen) || has(script, engine_frozen)) &&
                                       (has(script, conductor_killed) || has(script, host_killed));
     if (waits_for_stop && frozen_then_election && own.gap < wasted_turn && own.lag <= twin.lag + wasted_turn)
         return "listed: a frozen node is elected";
+    // A slow import must not reach such a standby at all.
+    const bool only_slow_import =
+        has(script, slow_import) && !has(script, engine_frozen) && !has(script, node_frozen);
+    if (has_standby_without_l1(script) && !only_slow_import && own.gap < twin.gap + wasted_turn &&
+        own.lag <= twin.lag + wasted_turn)
+        return "listed: a standby without L1";
     const bool stalls = has(script, node_stalls) || has(script, engine_stalls);
     const bool freezes = has(script, node_frozen) || has(script, engine_frozen) || has(script, pauses);
     const bool unanswered = unstoppable || (waits_for_stop && has(script, transfer) && (stalls || freezes));
@@ -88,7 +118,7 @@ std::string listed_difference(const Script& script, const Figures& own, const Fi
     if (unanswered) return "listed: an unanswered stop";
     if (std::ranges::any_of(script.backgrounds, is_bad_port)) return "listed: a slow or failing port";
     if (has(script, flapping_gate) && !has(script, node_killed)) return "listed: the rate limit";
-    if (!waits_for_stop && stalls) return "listed: a false suspicion";
+    if ((!waits_for_stop && stalls) || has(script, engine_restarts)) return "listed: a false suspicion";
     if (fails_over_early) return "listed: a short stall";
     const bool coincide = script.faults.size() == 2 && script.faults.front().at == script.faults.back().at;
     if (coincide && has(script, slow_block)) return "listed: a slow block after a failover";
@@ -97,15 +127,19 @@ std::string listed_difference(const Script& script, const Figures& own, const Fi
 
 unsigned counted_with(const std::string& kind) {
     static const std::map<std::string, unsigned> counts{
-        {"listed: a conflicting block is refused", 23},
+        {"listed: a conflicting block is refused", 13},
         {"listed: a false suspicion", 2},
-        {"listed: a fault during a block", 3},
-        {"listed: a short stall", 5},
-        {"listed: a slow or failing port", 12},
-        {"listed: an unanswered stop", 3},
-        {"listed: kona-node cannot be stopped", 5},
-        {"listed: lost peers beside a very slow port", 2},
-        {"listed: the rate limit", 2},
+        {"listed: a fault during a block", 4},
+        {"listed: a frozen node is elected", 1},
+        {"listed: a short stall", 2},
+        {"listed: a slow or failing port", 43},
+        {"listed: a standby without L1", 1},
+        {"listed: an unanswered stop", 12},
+        {"listed: kona-node cannot be stopped", 6},
+        {"listed: lost peers beside a common gate", 3},
+        {"listed: lost peers beside a very slow port", 21},
+        {"listed: no node can be started", 2},
+        {"listed: the rate limit", 1},
     };
     return counts.contains(kind) ? counts.at(kind) : 0;
 }

@@ -4,6 +4,7 @@
 
 #include "conductor.hpp"
 #include "scene.hpp"
+#include "twin_procedures.hpp"
 
 namespace conductor::sim::hosts {
 
@@ -61,6 +62,7 @@ private:
                 now() - audience.last_block_at > 25s,
                 rivals > 0,
                 script_.node == NodeKind::base ? rivals : 0,
+                misplaced_,
                 struck_};
     }
     [[nodiscard]] bool is_decided() const { return decided_ && decided_(figures()); }
@@ -79,6 +81,7 @@ private:
         // Raft prefers one of two equal standbys. Which of them a background reaches is luck.
         if (world_.one_in(2)) std::swap(hosts_[1], hosts_[2]);
         world_.actors.sleep(begins_ - now());
+        begin_conditions(script_.conditions, hosts_);
     }
 
     void run_until(Duration time) {
@@ -116,7 +119,8 @@ private:
     void set_backgrounds(std::size_t place) {
         using enum Backdrop::Kind;
         auto& node = hosts_[place]->node;
-        for (auto* program : {&node.op_node, &node.engine}) *program = {.frozen_until = program->frozen_until};
+        for (auto* program : {&node.op_node, &node.engine})
+            *program = {.standing_delay = program->standing_delay, .frozen_until = program->frozen_until};
         node.gate_fails = false;
         for (const auto& background : script_.backgrounds) {
             if (!reaches(background, place)) continue;
@@ -177,6 +181,11 @@ private:
         if (kind == builds_nothing) node.stalled = true;
         if (kind == peers_lost) cut_off(node);
         if (kind == slow_block) host.chain.slow_blocks[node.head().number.next().next()] = lasts;
+        if (kind == engine_restarts) node.interrupt_engine(lasts, static_cast<std::size_t>(lasts / 1ms % 3));
+        if (kind == slow_import) node.next_import_time = lasts;
+        if (kind == dies_after_commit) node.dies_after_commit = true;
+        if (kind == signer_down) node.lose_signer();
+        if (kind == procedure) misplaced_ = !follow_procedure(fault.procedure, hosts_, host, standby());
         if (kind == transfer) call(host, "conductor_transferLeader", "[]");
         for (Duration wait{}; kind == refused_transfers && wait < lasts; wait += 1s)
             world_.schedule.after(wait, [&host] {
@@ -196,6 +205,7 @@ private:
     std::vector<std::size_t> struck_;
     Host* producer_{nullptr};  ///< the last leader whose node was active
     Instant produces_since_{};
+    bool misplaced_{false};
 };
 
 }  // namespace

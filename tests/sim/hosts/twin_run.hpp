@@ -13,6 +13,7 @@ struct Figures {
     bool stopped{false};                ///< no block has come for longer than any turn
     bool rival_left{false};             ///< at the end a node offers a rival of a published block
     std::size_t stuck{0};               ///< the nodes of Base among those, which only a restart frees
+    bool misplaced{false};              ///< a procedure has not left leadership at its sound target
     std::vector<std::size_t> struck{};  ///< the host of each fault
 };
 

@@ -18,10 +18,11 @@ constexpr std::array background_names{"slow port",     "failing port", "hanging 
                                       "pauses",        "no peers",     "late gossip",  "distance",
                                       "flapping gate", "common gate"};
 constexpr std::array fault_names{
-    "conductor killed", "conductor frozen", "conductor restarted", "node killed",    "node frozen",
-    "engine killed",    "engine frozen",    "host killed",         "builds nothing", "peers lost",
-    "transfer",         "node stalls",      "engine stalls",       "slow block",     "conductor stalls",
-    "refused transfers"};
+    "conductor killed",  "conductor frozen", "conductor restarted", "node killed",         "node frozen",
+    "engine killed",     "engine frozen",    "host killed",         "builds nothing",      "peers lost",
+    "transfer",          "node stalls",      "engine stalls",       "slow block",          "conductor stalls",
+    "refused transfers", "engine restarts",  "slow import",         "dies after a commit", "signer down",
+    "procedure"};
 
 // The twins may have different leaders until both have got over a fault, and the next one would hit different
 // hosts.
@@ -70,11 +71,21 @@ Blow as_minor_fault(Blow fault) {
     return fault;
 }
 
+// The procedures are written for op-node.
+Blow as_further_fault(consensus::Random& random, Blow fault, NodeKind node) {
+    using enum Blow::Kind;
+    fault.kind = one_of(random, {engine_restarts, slow_import, dies_after_commit, signer_down,
+                                 node == NodeKind::op_node ? procedure : signer_down});
+    fault.procedure = static_cast<Procedure>(random.next() % procedure_names.size());
+    fault.on_leader = true;
+    return fault;
+}
+
 }  // namespace
 
-Script draw_script(std::uint64_t seed, const std::set<unsigned>& skipped) {
+Script draw_script(std::uint64_t seed, const std::set<unsigned>& skipped, bool plain) {
     using enum NodeKind;
-    consensus::Random random{seed};
+    consensus::Random random{seed}, further{~seed};
     Script out{one_of(random, {op_node, op_node, kona, base}), one_of<Duration>(random, {2s, 200ms})};
     // op-conductor waits 10 s for a node. A further draw would change the scripts of the seeds that tests name.
     const bool slowest_ports = seed % 4 == 2;
@@ -86,16 +97,20 @@ Script draw_script(std::uint64_t seed, const std::set<unsigned>& skipped) {
     for (auto left = one_of(random, {0, 1, 1, 1, 1, 2, 2, 2}); left > 0; --left) {
         auto fault = draw_fault(random, at);
         if (seed % 10 == 7 && out.faults.empty()) fault = as_minor_fault(fault);
+        if (!plain && further.next() % 3 == 0) fault = as_further_fault(further, fault, out.node);
         if (!skipped.contains(out.events++)) out.faults.push_back(fault);
         if (random.next() % 3 != 0) at += time_to_get_over + random.between(0s, 2s);
     }
     if (seed % 25 == 24 && !skipped.contains(out.events++))
         out.backgrounds.push_back({Backdrop::Kind::common_gate, Spread::all});
+    for (const auto& condition : plain ? Conditions{} : draw_conditions(seed))
+        if (!skipped.contains(out.events++)) out.conditions.push_back(condition);
     return out;
 }
 
 std::string to_text(const Blow& fault) {
-    return fault_names.at(static_cast<std::size_t>(fault.kind)) +
+    return (fault.kind == Blow::Kind::procedure ? procedure_names.at(std::to_underlying(fault.procedure))
+                                                : fault_names.at(std::to_underlying(fault.kind))) +
            (fault.passes() ? " for " + go_duration(fault.lasts) : "") +
            (fault.on_leader ? "" : " on a standby") + " at " + std::to_string(fault.at / 1s) + "s";
 }
@@ -109,6 +124,7 @@ std::string to_text(const Script& script) {
             out.append(background.of_engine ? " of the engine " : " of the node ")
                 .append(spread_names.at(static_cast<std::size_t>(background.spread)));
     }
+    for (const auto& condition : script.conditions) out += "; " + to_text(condition);
     for (const auto& fault : script.faults) out += "; " + to_text(fault);
     return out;
 }

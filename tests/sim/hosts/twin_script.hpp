@@ -7,7 +7,8 @@
 #include <string>
 #include <vector>
 
-#include "node.hpp"
+#include "conditions.hpp"
+#include "twin_procedures.hpp"
 
 namespace conductor::sim::hosts {
 
@@ -64,25 +65,33 @@ struct Blow {
         slow_block,
         conductor_stalls,
         refused_transfers,  ///< a script asks once a second for a target that is no member
+        engine_restarts,    ///< under its node, and it may lose up to two blocks
+        slow_import,        ///< of the next block that it builds
+        dies_after_commit,
+        signer_down,  ///< its gate fails, and no user gets its blocks
+        procedure,    ///< a script for op-conductor moves the sequencer
     };
     Kind kind{};
     bool on_leader{true};  ///< otherwise on a standby
     Duration at{};
     Duration lasts{};                   ///< only if it passes()
     std::optional<std::size_t> host{};  ///< if set, the fault strikes this host, in any role
-    [[nodiscard]] bool passes() const { return kind >= Kind::node_stalls; }
+    Procedure procedure{};
+    [[nodiscard]] bool passes() const { return kind >= Kind::node_stalls && kind <= Kind::slow_import; }
 };
 
 struct Script {
     NodeKind node{};
     Duration slot_time{};
     std::vector<Backdrop> backgrounds{};
+    Conditions conditions{};
     std::vector<Blow> faults{};  ///< in the order of time
     unsigned events{0};          ///< with those that were left out
 };
 
-/// `skipped` has the numbers of the events to leave out.
-[[nodiscard]] Script draw_script(std::uint64_t seed, const std::set<unsigned>& skipped);
+/// `skipped` has the numbers of the events to leave out. A `plain` script has no standing conditions, and no
+/// fault from `engine_restarts` on. Tests name such seeds, so their scripts must not change.
+[[nodiscard]] Script draw_script(std::uint64_t seed, const std::set<unsigned>& skipped, bool plain);
 [[nodiscard]] std::string to_text(const Blow& fault);
 [[nodiscard]] std::string to_text(const Script& script);
 

@@ -27,6 +27,7 @@ std::string shortfall(const Figures& own, const Figures& twin, Duration toleranc
         return "replaced: " + std::to_string(own.replaced) + " against " + std::to_string(twin.replaced);
     if (own.stuck > twin.stuck)
         return "stuck nodes: " + std::to_string(own.stuck) + " against " + std::to_string(twin.stuck);
+    if (own.misplaced && !twin.misplaced) return "misplaced: leadership does not end at the script's target";
     // If both chains stop for good, the one that gets to its last block sooner has the longer gap. The lag
     // decides then.
     if (!(own.stopped && twin.stopped) && own.gap > twin.gap + tolerance)
@@ -50,8 +51,8 @@ std::uint64_t most_seeds_with(const std::string& ending, std::uint64_t seeds) {
     return 1 + static_cast<std::uint64_t>(usual + 3 * std::sqrt(usual * (1 + scale)));
 }
 
-TwinVerdict play_twins(std::uint64_t seed, const std::set<unsigned>& skipped, bool trace) {
-    auto script = draw_script(seed, skipped);
+TwinVerdict play_twins(std::uint64_t seed, const std::set<unsigned>& skipped, bool plain, bool trace) {
+    auto script = draw_script(seed, skipped, plain);
     const auto tolerance = std::max<Duration>(2 * script.slot_time, 1s);
     TwinVerdict verdict{.ending = "no worse", .events = script.events};
     const auto play = [&](Setup setup, std::uint64_t run, const Decided& decided) {
@@ -61,6 +62,7 @@ TwinVerdict play_twins(std::uint64_t seed, const std::set<unsigned>& skipped, bo
         const auto figures = play_script(world, script, decided);
         if (setup == Setup::compat_go) return figures;
         require_one_chain(world);
+        for (const auto& judge : world.judges) require(judge.violation().empty(), judge.violation());
         verdict.hash = world.trace.hash();
         return figures;
     };
@@ -80,7 +82,8 @@ TwinVerdict play_twins(std::uint64_t seed, const std::set<unsigned>& skipped, bo
                      std::max(worst.lag, twin.lag),
                      worst.stopped || twin.stopped,
                      false,
-                     std::max(worst.stuck, twin.stuck)};
+                     std::max(worst.stuck, twin.stuck),
+                     worst.misplaced || twin.misplaced};
             if (shortfall(own, worst, tolerance).empty()) return verdict;
         }
         for (std::uint64_t run = 0; run < most_runs_of_the_defaults; ++run) {

@@ -21,7 +21,8 @@ struct TwinVerdict {
     std::uint64_t hash{0};  ///< of the run with the defaults
 };
 
-/// `skipped` is as for draw_script(). `trace` prints the first run of each twin.
-[[nodiscard]] TwinVerdict play_twins(std::uint64_t seed, const std::set<unsigned>& skipped, bool trace);
+/// `skipped` and `plain` are as for draw_script(). `trace` prints the first run of each twin.
+[[nodiscard]] TwinVerdict play_twins(std::uint64_t seed, const std::set<unsigned>& skipped, bool plain,
+                                     bool trace);
 
 }  // namespace conductor::sim::hosts

@@ -15,6 +15,8 @@ namespace {
 constexpr Duration look_period = 1s;
 // A change of leader does not end the users' wait.
 constexpr Duration longest_handover = 5s;
+// The manual gives each leader's blocks 15 s to arrive, and a standby needs a moment to notice the first.
+constexpr Duration time_of_new_leader = 18s;
 
 }  // namespace
 
@@ -33,7 +35,8 @@ Host* Verifier::committing_leader() const {
 // Without one, no member can know what becomes of the leader's blocks.
 bool Verifier::has_standby(const Host& leader) const {
     return std::ranges::any_of(leader.peers, [&](const Host* other) {
-        return other != &leader && other->awake() && other->node.sound() && world_.reaches(leader, other) &&
+        return other != &leader && other->awake() && other->node.sound() && !other->has_wrong_port() &&
+               other->node.standing_delay() == Duration::zero() && world_.reaches(leader, other) &&
                !other->data.log.empty() && !other->conductor->is_drained();
     });
 }
@@ -49,7 +52,9 @@ void Verifier::sample() {
         return;
     }
     if (!starved_since_) starved_since_ = std::max(chain_.gossip_arrived_at, now - longest_handover);
-    if (leader != nullptr && last_commit_seen_ == now && now - *starved_since_ >= patience)
+    if (leader != nullptr && std::exchange(leader_, leader) != leader) first_block_at_ = now;
+    if (leader != nullptr && last_commit_seen_ == now && now - *starved_since_ >= patience &&
+        now - first_block_at_ >= time_of_new_leader)
         read_status(*leader);
 }
 

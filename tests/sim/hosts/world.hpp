@@ -11,6 +11,7 @@
 
 #include "actors.hpp"
 #include "chain.hpp"
+#include "conditions.hpp"
 #include "core/raft/consensus/random.hpp"
 #include "data_directory.hpp"
 #include "liveness_judge.hpp"
@@ -26,6 +27,13 @@ class World;
 
 /// The outgoing connections that a host drops. It accepts incoming ones.
 enum class Firewall : std::uint8_t { none, raft, all };
+
+/// How much a member tells of itself.
+enum class Reports : std::uint8_t {
+    whole,
+    last_release,
+    op_conductor,  ///< the other members learn only its health, its pause and its override
+};
 
 struct Host {
     Host(World& its_world, Chain& its_chain, std::string member, std::string address, NodeKind kind);
@@ -44,6 +52,8 @@ struct Host {
     [[nodiscard]] bool awake() const;
     [[nodiscard]] bool opens_log() const;
     [[nodiscard]] bool has_wrong_port() const { return node_rpc != &node || execution_rpc != &node; }
+    /// The other members cannot learn the state of its node.
+    [[nodiscard]] bool hides_its_node() const { return mute || reports == Reports::op_conductor; }
     [[nodiscard]] std::string raft_address() const { return ip + ":50050"; }
     void say(const std::string& text) const;
 
@@ -59,6 +69,10 @@ struct Host {
     bool starts_paused{false};  ///< `paused`
     bool powered{true};
     bool mute{false};  ///< it neither gives nor gets reports, as an older version behind a firewall
+    Reports reports{Reports::whole};
+    bool has_stray_caller{false};        ///< a sequencer of another chain has its conductor's URL
+    bool has_certificate_gate{false};    ///< a gate asks the signer with a client certificate
+    bool has_certificate_advice{false};  ///< an advisory check asks some other server with one
     Firewall firewall{Firewall::none};
     bool saves_fail{false};  ///< of its saved state; the log is not affected
     Instant frozen_until{};  ///< of conductord
@@ -143,6 +157,7 @@ public:
     std::optional<std::chrono::seconds> unsafe_interval;  ///< in place of that of the setup; set it first
     bool hashes_texts{false};  ///< the run is to be compared, so the time for rendering all texts is spent
     unsigned hashed_sights{0};
+    Conditions conditions;       ///< for found_cluster_with_conditions(); set it first
     bool follows_manual{false};  ///< the members have the settings that docs/nodes.md gives for their node
 
 private:
