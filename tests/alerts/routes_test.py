@@ -8,10 +8,11 @@ import threading
 import unittest
 
 from rig.case import Program
-from rig.harness import ROOT
-from rig.hosts import eventually
-from rig.prometheus import AlertsTest
+from rig.harness import ROOT, until
+from rig.prometheus import SCRAPE_S, AlertsTest, allowed_s
 from rig.servers import Server
+
+FASTER = 2
 
 
 class Recording(http.server.BaseHTTPRequestHandler):
@@ -46,13 +47,14 @@ class Routes(AlertsTest):
         for name, labels in routes.items():
             clusters[name] = self.prepare(3, block_ms=1000).bootstrap()
             jobs[name] = [{"targets": [f"{host.ip}:{self.metrics_port}"], "labels": labels | {"zone": host.id}} for host in clusters[name].all]
-        self.scrape(jobs, 2, alerting={"alertmanagers": [{"static_configs": [{"targets": [self.start_alertmanager(routes)]}]}]})
+        self.scrape(jobs, FASTER, alerting={"alertmanagers": [{"static_configs": [{"targets": [self.start_alertmanager(routes)]}]}]})
         halt = {"NoLeader", "ConductorDown"}
         for name, lost in (("main", 2), ("test", 3)):
             self.assertFalse(self.received(name) & halt)
             for host in clusters[name].all[:lost]:
                 host.crash()
-            eventually(lambda name=name: halt <= self.received(name))
+            # Prometheus is new, so the rules may first need their minute to learn the members. The manual's limit covers that.
+            until(lambda name=name: halt <= self.received(name), allowed_s(SCRAPE_S, False) / FASTER)
         self.assertEqual({name: self.received(name, "job") for name in self.receivers}, {"main": {"main"}, "test": {"test"}, "default": set()})
 
 
