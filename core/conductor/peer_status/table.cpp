@@ -240,11 +240,10 @@ void Table::note_overrides(Instant now, const Record& from) {
         if (subject == nullptr) continue;
         const bool held_before = held(told.id);
         adopt(told);
-        if (!held_before && held(told.id)) subject->hold_told = now;
-        if (known(now, *subject) && subject->status.overridden == Tristate::yes) set_held(told.id, true);
+        if (held_before != held(told.id)) subject->change_told = now;
     }
-    // The response to an earlier poll may have been written before that override began.
-    if (now < from.hold_told) return;
+    // The response to an earlier poll may have been written before that override began or ended.
+    if (now < from.change_told) return;
     // A member that has lost its data directory knows of no override, while its node may still publish.
     const bool may_have_forgotten =
         status.overridden == Tristate::no && status.ready == Tristate::no &&

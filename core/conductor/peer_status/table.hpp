@@ -239,8 +239,8 @@ private:
         bool asked{false};
         bool missed{false};  ///< its silence has been noted
         std::optional<Instant> heard;
-        Instant hold_told{
-            Instant::min()};  ///< when the poll began in which a third member told of its override
+        /// When the poll began in which a third member told that its override had begun or ended.
+        Instant change_told{Instant::min()};
         Status status;
         ChainClaim claim;
         Duration lacked_gossip{};

@@ -270,6 +270,33 @@ TEST_CASE("a late denial does not end a hold of which another member has told me
     CHECK_FALSE(holds(own, start + 2s, c));
 }
 
+TEST_CASE("an older report does not bring back an override whose end another member has told", "[peers]") {
+    auto own = three();
+    Table second{{.self = b}};
+    second.set_members({{a}, {b}, {c}});
+    for (auto* table : {&own, &second}) (void)table->answered(start, c, overridden_since(c, 100));
+    (void)second.answered(start + 1s, c, well(c));
+    (void)own.answered(start + 1s, b, telling(b, second));
+    if (GENERATE(false, true)) (void)own.answered(start + 500ms, c, overridden_since(c, 100));
+    (void)second.answered(start + 2s, a, telling(a, own));
+    CHECK_FALSE(holds(own, start + 1min, c));
+    CHECK_FALSE(holds(second, start + 1min, c));
+}
+
+TEST_CASE("a waiver on another member does not end an override that this member still sees", "[peers]") {
+    auto own = three();
+    Table second{{.self = b}};
+    second.set_members({{a}, {b}, {c}});
+    for (auto* table : {&own, &second}) (void)table->answered(start, c, overridden_since(c, 100));
+    second.waive_overrides(start + 1min);
+    (void)own.answered(start + 1min, c, overridden_since(c, 100));
+    (void)own.answered(start + 1min, b, telling(b, second));
+    CHECK(holds(own, start + 61s, c));
+    (void)own.answered(start + 61s, c, overridden_since(c, 100));
+    (void)own.answered(start + 61s, b, telling(b, second));
+    CHECK(holds(own, start + 1h, c));
+}
+
 TEST_CASE("the head of unstored blocks is saved and passed on, until the log has it or a waiver", "[peers]") {
     Table second{{.self = b}};
     second.set_members({{a}, {b}, {c}});
