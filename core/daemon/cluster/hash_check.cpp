@@ -23,9 +23,11 @@ HashCheck::~HashCheck() {
 void HashCheck::commit(payload::Envelope envelope, std::string caller, control::CommitDone done) {
     ++in_flight_;
     auto answered = [this, envelope, done = std::move(done)](Result<void, control::CommitError> result) {
+        const bool stored = result.has_value();
         done(std::move(result));
         last_answer_ = now();
         --in_flight_;
+        if (!stored) return;  // it may be a block of another chain, with other forks
         const std::lock_guard lock{mutex_};
         enqueue(envelope);
     };

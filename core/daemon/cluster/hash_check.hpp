@@ -1,6 +1,6 @@
-// `commit.check-hash=async`: verifies each payload's block hash on a separate thread after its commit was
-// answered, and logs a mismatch. Hashing pauses while another commit is in progress. If the queue is full, a
-// payload is skipped and counted. A commit is never rejected or delayed. Thread-safe.
+// `commit.check-hash=async`: verifies each stored payload's block hash on a separate thread after its commit
+// was answered, and logs a mismatch. Hashing pauses while another commit is in progress. If the queue is full,
+// a payload is skipped and counted. A commit is never rejected or delayed. Thread-safe.
 #pragma once
 
 #include <atomic>

@@ -77,6 +77,19 @@ TEST_CASE("a payload with a wrong hash is committed and then counted", "[daemon]
     CHECK(check.stats().wrong == 1);
 }
 
+TEST_CASE("a refused payload is not checked, because it may be of a chain with other forks",
+          "[daemon][commit]") {
+    RecordingCommitter committer;
+    daemon::HashCheck check{committer};
+    committer.hold = true;
+    check.commit(raft_node::test::sibling_of(valid_block(1)), {}, [](const auto&) {});
+    committer.held(control::CommitError{"refused"});
+    check.check_stored(valid_block(2));
+    REQUIRE(eventually_checked(check, 1));
+    CHECK(check.stats().right == 1);
+    CHECK(check.stats().wrong == 0);
+}
+
 TEST_CASE("a payload with unknown keys is not checked, and ends the report of a wrong hash",
           "[daemon][commit]") {
     RecordingCommitter committer;
