@@ -24,6 +24,7 @@ struct CommitError {
     std::string text;
     bool from_state_machine{false};
     bool outcome_unknown{false};  ///< the entry may still be committed (leadership lost, shutting down)
+    bool of_other_chain{false};   ///< the member's node lacks the block's parent
 };
 using CommitDone = std::function<void(Result<void, CommitError>)>;
 

@@ -56,8 +56,7 @@ NodeChain ChainWatch::judge(Instant now, const peer_status::View& peers, bool lo
         verdict = ChainVerdict::disputed;
     // The blocks of a neighbour's engine would look like those of an override, and hold back every start. An
     // engine may misreport its chain, but beside a fork a wrong guess costs no member that could lead.
-    if (forked && (engine_differs_ || engine_.differs_from(told_.known() ? told_ : proof_)))
-        verdict = ChainVerdict::foreign;
+    if (forked && has_other_engine()) verdict = ChainVerdict::foreign;
     // An ordinary stop or start waits for no answer that could not change the verdict.
     const bool waits = open && !settled && verdict != ChainVerdict::foreign;
     awaited_since_ = waits ? std::optional{awaited_since_.value_or(now)} : std::nullopt;

@@ -23,6 +23,10 @@ public:
 
     [[nodiscard]] const peer_status::ChainIdentity& proof() const { return proof_; }
     [[nodiscard]] peer_status::ChainClaim claim() const;
+    /// The engine names another chain than the consensus node.
+    [[nodiscard]] bool has_other_engine() const {
+        return engine_differs_ || engine_.differs_from(told_.known() ? told_ : proof_);
+    }
     /// A leader's verdict is `awaited` for at most control::silence_limit in a row. `forked`: the engine is on
     /// another branch than the log.
     [[nodiscard]] control::NodeChain judge(Instant now, const peer_status::View& peers, bool log_has_block,

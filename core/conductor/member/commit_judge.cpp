@@ -69,8 +69,9 @@ void CommitJudge::parent_read(const Offer& offer, const control::Answer& parent)
         return judge(envelope, offer.done, std::nullopt);
     if (holding != Holding::silent) deps_.parent_denied(offer.caller);
     if (!offer.done) return;
-    offer.done(
-        deps_.refusal(envelope).value_or(CommitError{holding == Holding::silent ? unanswered : foreign}));
+    offer.done(deps_.refusal(envelope).value_or(holding == Holding::silent
+                                                    ? CommitError{unanswered}
+                                                    : CommitError{.text = foreign, .of_other_chain = true}));
 }
 
 void CommitJudge::judge(const payload::Envelope& envelope, const control::CommitDone& done,

@@ -28,8 +28,11 @@ CommitJudge::Dependencies Member::judge_dependencies() {
                 return loop_.admits(raft().term(), offered, newest);
             },
             [this](BlockNumber number, const std::function<void(control::Answer)>& done) {
-                // A neighbour's node would vouch for the neighbour's blocks.
-                if (has_foreign_node()) return done(control::Failed{control::FailureKind::not_found, {}});
+                // A neighbour's engine would vouch for the neighbour's blocks. An engine may also misreport its
+                // chain, so it still vouches while this member's own sequencer runs.
+                const bool sequences = loop_.policy().situation().sequencer.active() == control::Active::yes;
+                if (has_foreign_node() || (chain_.has_other_engine() && !sequences))
+                    return done(control::Failed{control::FailureKind::not_found, {}});
                 ports_.node.read_block(number, done);
             },
             [this](const std::string& caller) {
@@ -42,7 +45,7 @@ void Member::commit(payload::Envelope envelope, std::string caller, control::Com
     ports_.clock.post(
         [this, envelope = std::move(envelope), caller = std::move(caller), done = std::move(done)] {
             const auto ended = [this, done](const Result<void, control::CommitError>& stored) {
-                if (!stored) note_refusal({stored.error().text});
+                if (!stored && !stored.error().of_other_chain) note_refusal({stored.error().text});
                 done(stored);
             };
             if (settings_.refuse_rivals) return judge_.commit(envelope, caller, ended);

@@ -125,6 +125,7 @@ class Neighbours(HostsTest):
         self.stray(2, leader)
         self.assertRegex(self.problem(leader, "stray_caller")["text"], r"A caller at 127\.[\d.]+:\d+ ")
         self.assertEqual(commands(leader), before)
+        self.assertIsNone(leader.call("conductor_status").get("refusedCommit"))  # status would blame a later halt on it
         self.assert_one_growing_chain(hosts)
 
     def test_a_younger_chain_does_not_bar_the_only_ready_standby(self):
@@ -342,7 +343,7 @@ class Neighbours(HostsTest):
         eventually(lambda: "abab" not in json.dumps(standby.call("conductor_peerStatus").get("genesis")))
         self.await_foreign(standby, False)
 
-    def test_a_neighbours_node_does_not_vouch_for_the_first_block(self):
+    def assert_first_block_is_refused(self, *urls):
         other = self.standby(50)
         hosts = self.make_hosts()
         for host in hosts.all:
@@ -350,14 +351,20 @@ class Neighbours(HostsTest):
         hosts[1].ctl("bootstrap --standby")
         leader, wrong, _ = hosts.roles()
         wrong.stop()
-        self.point(wrong, other)
+        wrong.set(**{name: {"NODE_RPC": other.node_url, "EXECUTION_RPC": other.engine_url}[name] for name in urls})
         wrong.start()
-        self.await_foreign(wrong)
+        self.problem(wrong, "wrong_chain")
         leader.call("conductor_transferLeaderToServer", wrong.id, wrong.raft)
         other.sim("conductor", wrong.url)
         other.restart_node(active=True)
         eventually(lambda: other.sim("status")["commits_failed"] > 1 or stored(leader))
         self.assertIsNone(stored(leader))
+
+    def test_a_neighbours_node_does_not_vouch_for_the_first_block(self):
+        self.assert_first_block_is_refused("NODE_RPC", "EXECUTION_RPC")
+
+    def test_a_neighbours_engine_does_not_vouch_for_the_first_block(self):
+        self.assert_first_block_is_refused("EXECUTION_RPC")
 
     def test_a_node_with_other_fork_times_is_still_stopped_and_started(self):
         hosts = self.make_hosts().bootstrap()
