@@ -119,6 +119,7 @@ void ControlLoop::pause(std::string /*by*/, OperatorDone done) {
 }
 
 void ControlLoop::resume(OperatorDone done) {
+    expect_pause(false);
     submit<ResumeRequest>(std::move(done));
 }
 
@@ -250,6 +251,7 @@ void ControlLoop::judge_traffic() {
 // sees the old state after its response.
 void ControlLoop::carry_out(const Decision& decision) {
     paused_.store(policy_.situation().paused);
+    if (policy_.situation().paused) expect_pause(false);
     healthy_.store(policy_.situation().health.healthy);
     stops_node_.store(policy_.stops_node());
     judge_traffic();

@@ -91,7 +91,9 @@ public:
     void override_leader(LeaderOverride request, OperatorDone done) override;
     void stop(OperatorDone done) override;
 
-    [[nodiscard]] bool paused() const override { return paused_.load(); }
+    /// Makes paused() true until the next pause or resume, and changes nothing else.
+    void expect_pause(bool expects) { expects_pause_.store(expects); }
+    [[nodiscard]] bool paused() const override { return expects_pause_.load() || paused_.load(); }
     [[nodiscard]] bool stopped() const override { return stopped_.load(); }
     [[nodiscard]] bool sequencer_healthy() const override { return healthy_.load(); }
     [[nodiscard]] bool leader_overridden() const override { return overridden_.load(); }
@@ -163,6 +165,7 @@ private:
 
     // Read by other threads.
     std::atomic<bool> paused_;
+    std::atomic<bool> expects_pause_{false};
     std::atomic<bool> stopped_{false};
     std::atomic<bool> healthy_{true};
     std::atomic<bool> overridden_{false};

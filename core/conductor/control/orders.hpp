@@ -110,6 +110,7 @@ public:
 
     /// Call it again after taking the directory's lock, because its previous owner may have changed the files.
     [[nodiscard]] Effects restore(const OrderFacts& facts, const SavedOrders& saved);
+    [[nodiscard]] bool survives_restart(const OrderRecord& pause) const;
     /// This process owns the directory and may call the node from now on.
     [[nodiscard]] Effects open(const OrderFacts& facts);
     /// The Raft log has a block.
@@ -153,7 +154,6 @@ private:
         OperatorRequestId request;
         Instant until;
     };
-    [[nodiscard]] bool survives_restart(const OrderRecord& pause) const;
     void save(std::optional<OrderRecord> SavedOrders::* file, std::optional<OrderRecord> record);
     void activate(const OrderFacts& facts, const OrderRecord& record);
     void begin_override(const OrderFacts& facts, OperatorRequestId request, const LeaderOverride& order);

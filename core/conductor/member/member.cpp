@@ -38,7 +38,9 @@ Member::Member(Settings settings, Ports ports)
              control::Feed::grace_for(settings_.policy.block_timeout)} {
     loop_.membership_changed(false);  // until the log has been read
     auto saved = read_orders(ports_.saved);
-    saved.paused.reset();  // the process that holds the directory may still resume
+    // The process that holds the directory may still resume, so until restore() the pause is only reported.
+    const auto pause = std::exchange(saved.paused, std::nullopt);
+    loop_.expect_pause(pause && orders_.orders().survives_restart(*pause));
     orders_.restore(saved);
 }
 
@@ -104,8 +106,9 @@ control::StoredChain Member::applied_chain() const {
 void Member::restore() {
     auto& saved = ports_.saved;
     orders_.restore(read_orders(saved));
-    if (const auto& pause = orders_.orders().state().paused; pause && pause->reason == report::founding_pause)
-        loop_.founded();
+    const auto& pause = orders_.orders().state().paused;
+    if (!pause) loop_.expect_pause(false);
+    if (pause && pause->reason == report::founding_pause) loop_.founded();
     history_.restore(saved.read(saved_name::history).value_or(""));
     saved_by_hand_ = saved.read(saved_name::started_by_hand).has_value();
     if (saved_by_hand_) loop_.started_by_hand();

@@ -1,4 +1,5 @@
 """Calls as scripts and tools for op-conductor make them."""
+import fcntl
 import unittest
 
 from rig.harness import RpcError, rpc
@@ -67,6 +68,19 @@ class Scripts(HostsTest):
         standby.stop()
         leader.call("conductor_transferLeaderToServer", other.id, other.raft)
         self.await_block_from(other)
+
+    def test_a_saved_pause_shows_before_the_log_is_open(self):
+        leader, standby, _ = self.make_hosts().bootstrap().roles()
+        leader.ctl(f"pause {standby.id}")
+        standby.stop()
+        with next((standby.folder / "data").rglob("lock")).open("r+b") as lock:
+            fcntl.lockf(lock, fcntl.LOCK_EX)
+            standby.launch()
+            self.assertEqual(eventually(lambda: [standby.call("conductor_paused")]), [True])
+            standby.call("conductor_resume")
+            self.assertFalse(standby.call("conductor_paused"))
+        eventually(lambda: standby.log().count("OpConductor started") == 2)
+        self.assertFalse(standby.call("conductor_paused"))
 
     def test_status_warns_of_an_overridden_member_that_has_crashed(self):
         leader, standby, _ = self.make_hosts().bootstrap().roles()
