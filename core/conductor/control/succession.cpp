@@ -80,7 +80,9 @@ Successors relays(const peer_status::View& peers) {
 // enough, because a slow node would need several calls to answer.
 bool has_answered_since(const LeaderFacts& facts, const Candidate& member) {
     const auto& row = *member.row;
-    if (facts.suspected_at && member.rank.continuation != Continuation::ready) return false;
+    // op-conductor's health is that of its last check, so it does not show that its node answers now.
+    if (facts.suspected_at && (member.rank.continuation != Continuation::ready || !row.status.node_seen))
+        return false;
     if (!facts.suspected_at && !awaits_report(facts, member)) return true;
     const auto since = facts.suspected_at ? *facts.suspected_at - look_time : facts.dead_since;
     return !since || !row.asked_at || *row.asked_at - row.status.node_seen.value_or(Duration::zero()) >= *since;

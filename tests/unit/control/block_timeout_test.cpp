@@ -200,7 +200,7 @@ TEST_CASE("silence moves leadership once for a block, to a ready node that answe
     const bool has_produced = GENERATE(true, false);
     if (has_produced) leader.send(HeadMoved{block(11)});
     leader.answer("start", Done{});
-    const auto stops_for = [&](peer_status::Continuation continuation, Duration seen_ago) {
+    const auto stops_for = [&](peer_status::Continuation continuation, std::optional<Duration> seen_ago) {
         auto row = standby(peer_b, continuation);
         row.asked_at = leader.now;
         row.status.node_seen = seen_ago;
@@ -212,6 +212,7 @@ TEST_CASE("silence moves leadership once for a block, to a ready node that answe
     leader.pass(2250ms);
     CHECK_FALSE(stops_for(ready, 1s));
     CHECK_FALSE(stops_for(behind, 0s));
+    CHECK_FALSE(stops_for(unknown, std::nullopt));  // a healthy op-conductor
     CHECK(stops_for(ready, 0s) == has_produced);
 }
 
