@@ -152,7 +152,8 @@ std::string SequencerStart::fingerprint(Instant now) const {
         if (postable_from_) text += "r" + number(postable_from_->value());
     }
     // In other phases these are left over, and are written before they are read again.
-    if (phase_ > Phase::reading_head && phase_ != Phase::awaiting_opinions) head(node_);
+    if (phase_ > Phase::confirming && phase_ != Phase::reading_head && phase_ != Phase::awaiting_opinions)
+        head(node_);
     if (phase_ == Phase::posting || phase_ == Phase::inserting) text += number(posting_.value());
     if (phase_ == Phase::inserting) text += std::to_string((insert_until_ - now).count());
     return text;

@@ -57,7 +57,8 @@ StartStep SequencerStart::answered(Instant now, const Answer& answer, const Star
 StartAction SequencerStart::next_step(Instant now, const Answer& answer, const StartInputs& inputs) {
     switch (phase_) {
         case Phase::confirming:
-            return confirmed(answer, inputs);
+        case Phase::confirming_repair:
+            return confirmed(now, answer, inputs);
         case Phase::reading_head:
             return head_read(now, answer, inputs);
         case Phase::reading_block:
@@ -95,7 +96,7 @@ StartAction SequencerStart::confirm() {
     return Task{ConfirmLeadership{}};
 }
 
-StartAction SequencerStart::confirmed(const Answer& answer, const StartInputs& inputs) {
+StartAction SequencerStart::confirmed(Instant now, const Answer& answer, const StartInputs& inputs) {
     const std::string prefix = "unable to retrieve unsafe head from consensus: ";
     if (const auto* failed = failure_in(answer))
         return refuse(
@@ -107,6 +108,9 @@ StartAction SequencerStart::confirmed(const Answer& answer, const StartInputs& i
     postable_from_ = confirmed.postable_from;
     if (!replicated_ && !settings_.waits_for_peers)
         return refuse({.why = WaitReason::no_unsafe_head, .text = "no unsafe head"});
+    // A slow node would need seconds to say once more what it has just said.
+    if (phase_ == Phase::confirming_repair && replicated_ == node_)
+        return head_read(now, HeadIs{node_}, inputs);
     phase_ = Phase::reading_head;
     return Task{AskHead{}};
 }
@@ -252,7 +256,11 @@ StartAction SequencerStart::posted(Instant now, const Answer& answer, const Star
 StartAction SequencerStart::inserted(Instant now, const Answer& answer, const StartInputs& inputs) {
     if (const auto* head = std::get_if<HeadIs>(&answer)) {
         node_ = inputs.node.own_head(head->head);
-        if (node_.number >= posting_) return node_.number >= replicated_->number ? confirm() : repair_gap();
+        if (node_.number >= replicated_->number) {
+            phase_ = Phase::confirming_repair;
+            return Task{ConfirmLeadership{}};
+        }
+        if (node_.number >= posting_) return repair_gap();
     }
     if (asked_at_ >= insert_until_) return refuse({.why = WaitReason::not_inserted, .text = mismatch});
     asked_at_ = std::clamp(insert_until_, now, now + settings_.poll_period);

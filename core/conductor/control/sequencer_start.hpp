@@ -102,6 +102,7 @@ private:
     enum class Phase : std::uint8_t {
         idle,
         confirming,
+        confirming_repair,  ///< `node_` has just been read
         reading_head,
         reading_block,
         reading_unstored,
@@ -115,7 +116,7 @@ private:
 
     [[nodiscard]] StartAction next_step(Instant now, const Answer& answer, const StartInputs& inputs);
     [[nodiscard]] StartAction confirm();
-    [[nodiscard]] StartAction confirmed(const Answer& answer, const StartInputs& inputs);
+    [[nodiscard]] StartAction confirmed(Instant now, const Answer& answer, const StartInputs& inputs);
     [[nodiscard]] StartAction head_read(Instant now, const Answer& answer, const StartInputs& inputs);
     [[nodiscard]] StartAction compare(const StartInputs& inputs);
     [[nodiscard]] StartAction from_empty(const StartInputs& inputs);

@@ -34,7 +34,6 @@ TEST_CASE("a refused sibling leads to stop, post and start on the replicated hea
     loop.answer("post", Done{});
     loop.answer("head", HeadIs{block(11)});
     loop.confirm(block(11));
-    loop.answer("head", HeadIs{block(11)});
     CHECK(std::get<StartSequencer>(loop.pending("start").task).head == block(11).hash);
     loop.answer("start", Done{});
     loop.refreshed(true);

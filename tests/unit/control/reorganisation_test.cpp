@@ -118,7 +118,7 @@ TEST_CASE("a node that drops what is posted to it gets no third try at once", "[
         if (!posts) break;
         driver.answer("post", Done{});
         driver.answer("head", HeadIs{block(10)});
-        driver.answer_until_start();
+        driver.confirm(block(10));
         driver.answer("start", Done{});
     }
     CHECK(driver.policy.start_refusal().value().why == WaitReason::left);

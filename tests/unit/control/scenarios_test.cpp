@@ -100,7 +100,7 @@ TEST_CASE(
     loop.answer("post", Done{});
     if (!go) {
         loop.answer("head", HeadIs{block(10)});
-        loop.answer_until_start();
+        loop.confirm(block(10));
     }
     CHECK(std::get<StartSequencer>(loop.pending("start").task).head == block(10).hash);
     loop.answer("start", Done{});
@@ -402,7 +402,7 @@ TEST_CASE("a leader five blocks behind posts them in order and starts", "[contro
         loop.pass(50ms);
         loop.answer("head", HeadIs{block(number)});
     }
-    loop.answer_until_start();
+    loop.confirm(block(10));
     loop.answer("start", Done{});
     CHECK(loop.loop_state() == LoopState{true, true, true});
     CHECK(loop.count_of("confirm") == 2);  // the head is confirmed again after the repair

@@ -61,8 +61,19 @@ TEST_CASE("a gap is closed in ascending order", "[control][start]") {
     }
     REQUIRE(attempt.asks<ConfirmLeadership>());  // not before leadership and head are confirmed once more
     attempt.answer(Confirmed{Term{5}, block(100), BlockNumber{1}});
-    attempt.answer(HeadIs{block(100)});
     CHECK(attempt.start_head() == block(100).hash);
+}
+
+TEST_CASE("after a repair the node is asked again only if its head is not the confirmed one",
+          "[control][start]") {
+    StartAttempt attempt;
+    attempt.compare(block(10), block(9));
+    attempt.answer(Done{});
+    const auto [node, confirmed] = GENERATE(std::pair{block(10), block(11)}, std::pair{block(11), block(10)},
+                                            std::pair{Head{BlockNumber{10}, hash(99)}, block(10)});
+    attempt.answer(HeadIs{node});
+    attempt.answer(Confirmed{Term{5}, confirmed, BlockNumber{1}});
+    CHECK(attempt.asks<AskHead>());
 }
 
 TEST_CASE("blocks that arrive by gossip during a repair are not posted", "[control][start]") {
