@@ -219,8 +219,10 @@ int hunt(const Options& given) {
         options.advice = options.story == "advice";
         std::string found;
         const bool placed = std::ranges::count(planted_misplaced, planted_names[i]) == 0;
-        for (auto seed = options.first;
-             placed && found.empty() && seed < options.first + options.seeds.value_or(2000); ++seed) {
+        const auto usual = hunt_of_fault(planted_names[i]);
+        const auto first = options.first + usual.first;
+        for (auto seed = first; placed && found.empty() && seed < first + options.seeds.value_or(usual.seeds);
+             ++seed) {
             if (const auto sign = how_it_shows(options, seed, i); !sign.empty())
                 found = "seed " + std::to_string(seed) + " (" + options.story + "): " + sign;
         }

@@ -2,6 +2,7 @@
 // of its seeds where the fault cannot show.
 #pragma once
 
+#include <cstdint>
 #include <map>
 #include <string_view>
 
@@ -96,6 +97,16 @@ namespace conductor::sim::hosts {
         {"priority_is_ignored", "preferred_member"},
         {"stall_causes_an_election", "conductors_stall"}};
     return stories.at(fault);
+}
+
+/// A fault that needs two conditions and one short event shows in about one twin of 5,000. Its hunt begins
+/// shortly before such a seed, and may take as many seeds as the long stage.
+struct Hunt {
+    std::uint64_t first{0};
+    std::uint64_t seeds{2000};
+};
+[[nodiscard]] inline Hunt hunt_of_fault(std::string_view fault) {
+    return fault == "slow_import_chooses_an_unfit_member" ? Hunt{16'800, 20'000} : Hunt{};
 }
 
 }  // namespace conductor::sim::hosts
