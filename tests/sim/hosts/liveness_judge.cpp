@@ -224,6 +224,20 @@ bool LivenessJudge::deserves_to_lead(const Host& leader) const {
     });
 }
 
+// docs/design/control-loop.md#additions-to-the-48-s-bound
+void LivenessJudge::note_forgotten_turns() {
+    if (chain_.runs()) {
+        led_in_vain_.clear();
+        forgotten_turns_ = {};
+        return;
+    }
+    for (const auto* host : hosts()) {
+        if (host->conductor && host->conductor->is_elected()) led_in_vain_.insert(host);
+        if (!host->conductor && led_in_vain_.erase(host) > 0)
+            forgotten_turns_ += settings_of(*host).member.policy.long_turn;
+    }
+}
+
 void LivenessJudge::sample() {
     world_.schedule.after(sample_period, [this] { sample(); });
     const auto now = world_.schedule.now();
@@ -241,8 +255,9 @@ void LivenessJudge::sample() {
                       ? std::nullopt
                       : std::optional{std::max(able_since_.value_or(now), world_.transfer_asked_at)};
     slow_calls_ = able == nullptr ? Duration{} : std::max(slow_calls_, time_for_slow_calls(hosts()));
-    if (able != nullptr &&
-        now - *able_since_ > progress_limit + time_to_notice(*able) + able->node.build_time + slow_calls_)
+    note_forgotten_turns();
+    if (able != nullptr && now - *able_since_ > progress_limit + time_to_notice(*able) + able->node.build_time +
+                                                    slow_calls_ + forgotten_turns_)
         accuse("progress: the chain stands although " + able->id + " could produce");
 
     judge_pace();

@@ -5,6 +5,7 @@
 #include <deque>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <vector>
 
@@ -39,6 +40,7 @@ public:
 
 private:
     void sample();
+    void note_forgotten_turns();
     void judge_pace();
     void accuse(const std::string& text);
     [[nodiscard]] std::vector<const Host*> hosts() const;
@@ -49,7 +51,9 @@ private:
     World& world_;
     const Chain& chain_;
     std::optional<Instant> able_since_;
-    Duration slow_calls_{};  ///< what they may add to the present halt
+    Duration slow_calls_{};              ///< what they may add to the present halt
+    std::set<const Host*> led_in_vain_;  ///< since the last block
+    Duration forgotten_turns_{};         ///< of those whose conductor has ended since
     /// The others cannot know that the override has ended. The time is the last one at which they could not
     /// ask.
     std::map<const Host*, Instant> last_heard_overridden_;
