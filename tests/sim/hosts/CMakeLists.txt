@@ -101,11 +101,15 @@ foreach(seed IN ITEMS 2002 2244)
   add_test(NAME sim_hosts_storm_${seed} COMMAND sim_hosts --story storm --seed ${seed})
   set_tests_properties(sim_hosts_storm_${seed} PROPERTIES LABELS sim)
 endforeach()
-# A dead leader beside slow standbys; a standby that cannot build beside one that fails a gate.
-foreach(seed IN ITEMS 1596 2664 2130)
+# A dead leader beside slow standbys; a standby that cannot build beside one that fails a gate. A silent port beside
+# op-conductor; a slow successor that lacks a block.
+foreach(seed IN ITEMS 1596 2664 2130 13975 17986 13519)
   add_test(NAME sim_hosts_twins_${seed} COMMAND sim_hosts --twins --seed ${seed})
   set_tests_properties(sim_hosts_twins_${seed} PROPERTIES TIMEOUT 900 LABELS sim)
 endforeach()
+# The only working node is out of the second leader's reach.
+add_test(NAME sim_hosts_19191 COMMAND sim_hosts --seed 19191)
+set_tests_properties(sim_hosts_19191 PROPERTIES LABELS sim)
 # A drain's transfer times out on a thin link.
 add_test(NAME sim_hosts_9300236 COMMAND sim_hosts --plain --seed 9300236)
 set_tests_properties(sim_hosts_9300236 PROPERTIES LABELS sim)

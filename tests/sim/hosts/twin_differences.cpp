@@ -45,13 +45,19 @@ bool is_bad_port(const Backdrop& port) {
     return port.is_of_port() && (port.kind != Backdrop::Kind::slow_port || port.delay > 1s);
 }
 
-// A successor that has posted a block reads its node's head twice more than op-conductor. So the difference
-// grows with the delay of a port, from `small_difference` at 4 s.
-Duration allowance_for_ports(const Script& script) {
-    auto allowance = small_difference;
+Duration slowest_call(const Script& script) {
+    Duration slowest{};
     for (const auto& port : script.backgrounds)
-        if (port.kind == Backdrop::Kind::slow_port) allowance = std::max(allowance, port.delay * 5 / 2);
-    return allowance;
+        if (port.kind == Backdrop::Kind::slow_port) slowest = std::max(slowest, port.delay);
+    return slowest;
+}
+
+// A successor reads its node's head after each posted block, and its leader has first waited for a report. So
+// the difference grows with the delay of a port, from `small_difference` at 4 s. Under a common gate
+// op-conductor moves leadership in a circle, and may spare the only fast node, so a whole start counts.
+Duration allowance_for_ports(const Script& script) {
+    const auto call = slowest_call(script);
+    return std::max(small_difference, has(script, Backdrop::Kind::common_gate) ? 4 * call + 3s : call * 5 / 2);
 }
 
 // Each of these costs Base's node with either program, if it meets the sequencer while that builds a block.
@@ -78,7 +84,7 @@ std::string listed_difference(Script script, const Figures& own, const Figures& 
     if (own.rival_left && (unstoppable || has(script, conductor_restarted)))
         return "listed: a conflicting block is refused";
     if (own.stuck > std::max(twin.stuck, lasting_blows(script))) return {};
-    if ((has(script, peers_lost) || has(script, signer_down)) && allowance_for_ports(script) > small_difference)
+    if ((has(script, peers_lost) || has(script, signer_down)) && slowest_call(script) >= 3s)
         return "listed: lost peers beside a very slow port";
     if (fails_gate_on_standby(script) &&
         (has(script, no_peers) || has(script, peers_lost) || has(script, signer_down)))
@@ -94,6 +100,9 @@ std::string listed_difference(Script script, const Figures& own, const Figures& 
     // that can be started.
     if (own.stopped && has(script, flapping_gate) && std::ranges::any_of(script.backgrounds, is_bad_port))
         return "listed: no node can be started";
+    // A call that meets a pause of 5 s then exceeds the timeout of either program.
+    if (own.stopped && has(script, pauses) && slowest_call(script) > 5s)
+        return "listed: no node can be started";
 
     const bool waits_for_stop = script.node != NodeKind::op_node;
     const bool frozen_then_election = (has(script, node_frozen) || has(script, engine_frozen)) &&
@@ -108,7 +117,10 @@ std::string listed_difference(Script script, const Figures& own, const Figures& 
         return "listed: a standby without L1";
     const bool stalls = has(script, node_stalls) || has(script, engine_stalls);
     const bool freezes = has(script, node_frozen) || has(script, engine_frozen) || has(script, pauses);
-    const bool unanswered = unstoppable || (waits_for_stop && has(script, transfer) && (stalls || freezes));
+    // Leadership goes to a node whose stop still waits for a stalled seal, or for a commit that has failed.
+    const bool leads_while_stopping = (has(script, transfer) && (stalls || freezes)) ||
+                                      (has(script, conductor_restarted) && fails_gate_on_standby(script));
+    const bool unanswered = unstoppable || (waits_for_stop && leads_while_stopping);
     // If every port hangs, the last sequencer builds until its leader gives up on the stop. op-conductor waits
     // longer for that, so its chain stops later.
     const bool wait_counts = waits_for_stop || (own.stopped && twin.stopped);
