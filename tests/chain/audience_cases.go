@@ -21,6 +21,7 @@ const (
 	standbyFlags = "standby-flags"
 	hungImport   = "hung-import"
 	wrongPorts   = "wrong-ports"
+	strays       = "strays"
 	behindNAT    = "nat"
 
 	blocksUnpublished = "blocks_unpublished"
@@ -31,7 +32,7 @@ const (
 )
 
 var audienceCases = []string{failedSigner, silentSplit, missedFork, flagsLost, blobsLost, keyChange, laggingL1, standbyFlags, hungImport,
-	wrongPorts, behindNAT}
+	wrongPorts, strays, behindNAT}
 
 // AudienceCase is one fault on a chain of its own.
 type AudienceCase struct {
@@ -88,7 +89,8 @@ func playAudienceCase(s settings, name string) bool {
 	play := map[string]func(*AudienceCase){failedSigner: (*AudienceCase).failSigner, silentSplit: (*AudienceCase).splitSilently,
 		missedFork: (*AudienceCase).missFork, flagsLost: (*AudienceCase).loseFlags, blobsLost: (*AudienceCase).loseBlobs,
 		keyChange: (*AudienceCase).changeKey, laggingL1: (*AudienceCase).lagBehindL1, standbyFlags: (*AudienceCase).misconfigureStandbys,
-		hungImport: (*AudienceCase).hangImport, wrongPorts: (*AudienceCase).misdirectStandbys, behindNAT: (*AudienceCase).failOverBehindNAT}[name]
+		hungImport: (*AudienceCase).hangImport, wrongPorts: (*AudienceCase).misdirectStandbys, strays: (*AudienceCase).bearStrays,
+		behindNAT: (*AudienceCase).failOverBehindNAT}[name]
 	return onNewChain(s, setup, func(c *Cluster) {
 		a := &AudienceCase{Cluster: c, leader: c.sequencer(), verifier: c.outsiders[0], audience: c.watchEngines()}
 		a.awaitVerifier()

@@ -68,7 +68,7 @@ func newChain(testbed *Testbed) *Cluster {
 	startNodes(all[len(c.hosts):]...) // a light node needs its source at the start
 	startNodes(c.hosts...)
 	c.connect()
-	report("an L1, and three %s with their %s", testbed.node(), testbed.engine)
+	report("an L1, and %d %s on %s", len(c.hosts), testbed.node(), testbed.engine)
 	return c
 }
 
