@@ -1,5 +1,6 @@
 #include "core/conductor/member/node_watch.hpp"
 
+#include <algorithm>
 #include <utility>
 
 namespace conductor::member {
@@ -183,8 +184,11 @@ void NodeWatch::pass_on() {
     if (deps_.loop.policy().situation().sequencer.active() == control::Active::no) built_at_ = Instant::min();
     auto current = standing_.standing(deps_.clock.now());
     for (const auto* questions : {&evidence_, &head_}) {
-        if (current.refuses || !is_silent(*questions) || built_at_ > *questions->missed_from + last_commit_time)
-            continue;
+        if (current.refuses || !is_silent(*questions)) continue;
+        // The question for evidence may wait for the engine too, so its silence can be part of the engine's.
+        auto missed_from = *questions->missed_from;
+        if (!questions->refused) missed_from = std::min(missed_from, head_.missed_from.value_or(missed_from));
+        if (built_at_ > missed_from + last_commit_time) continue;
         current.silent_since = questions->unanswered_since;
         current.refuses = questions->refused;
         current.engine_silent = questions == &head_;

@@ -51,6 +51,15 @@ class Silence(HostsTest):
         self.await_blocks(12)
         self.assert_sits_out_a_late_block(leader)
 
+    def test_a_slow_engine_port_does_not_make_op_node_look_silent(self):
+        """If op-node is ahead of the engine's late answer, the question for evidence needs a call to the engine too."""
+        leader = self.running(node_flags=["--safe-distance=2"])
+        self.expect_steady()
+        leader.sim("latency", "el", 4000)
+        self.await_blocks(14)
+        leader.sim("pause", 6000)
+        self.await_blocks(4)
+
     def test_a_stall_does_not_depose_a_node_that_clings_to_its_block(self):
         leader = self.running(node="base", NETWORK="base-mainnet", HEALTHCHECK_TIMEOUT="10s")
         self.expect_steady()
