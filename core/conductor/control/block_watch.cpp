@@ -50,7 +50,7 @@ void BlockWatch::block_stored(Instant now, BlockNumber number, std::uint64_t tim
     block_time_.block_stored(number.value(), timestamp_s);
     const auto took = now - std::exchange(block_begun_at_, now);
     if (vain_turns_ > 0 && took > timeout_ && took <= long_turn_) slow_until_ = now + slowness_lasts;
-    vain_turns_ = own_vain_turns_ = 0;
+    vain_turns_ = 0;
     stored_ = number;
     lasts_until_ = {};
     begun_anew_ = false;
@@ -60,7 +60,6 @@ void BlockWatch::block_stored(Instant now, BlockNumber number, std::uint64_t tim
 
 void BlockWatch::give_up(Instant now, Term term, Overdue why) {
     if (why == Overdue::gossip || why == Overdue::gossip_ended) round_.give_up(now, term);
-    ++own_vain_turns_;
     gave_up_in_ = term;
     distrusted_until_ = now + distrust_span;
     worked_at_ = now;
@@ -82,9 +81,6 @@ Duration BlockWatch::gossip_limit(const peer_status::View& peers) const {
 }
 
 Duration BlockWatch::limit(Fitness fitness) const {
-    // Leadership has come back from a member that cannot reach the untried one, which must not wait for a
-    // second long turn. An operator's transfer looks the same, so an ordinary block still gets its time.
-    if (timeout_ == Duration::zero() && own_vain_turns_ == 1 && other_is_untried_) return turn_ / 2;
     // No gate watches the head's age. The turn is then as long as if one did: that gate would fail when the
     // head is `stall_limit_` old, and a leader that begins with such a head would never be healthy.
     if (timeout_ == Duration::zero() && fitness == Fitness::healthy && stall_limit_ != Duration::zero()) {

@@ -41,11 +41,8 @@ public:
     void expect(Instant now, bool blocks);
     /// A reign has ended or begun. `was_led`: a leader was known until now.
     void leader_changed(Instant now, bool was_led);
-    /// So many other members would take a turn. `untried`: one of them has had none.
-    void set_others(std::size_t count, bool untried) {
-        others_ = count;
-        other_is_untried_ = untried;
-    }
+    /// So many other members would take a turn.
+    void set_others(std::size_t count) { others_ = count; }
     /// The node has taken a posted block or offered a new one.
     void node_worked(Instant now) { worked_at_ = now; }
     /// Unless a block comes, the present turn lasts at least until then.
@@ -102,9 +99,7 @@ private:
     Instant block_begun_at_{};
     Instant slow_until_{};  ///< all turns are long until then
     std::size_t others_{0};
-    bool other_is_untried_{false};
-    std::size_t own_vain_turns_{0};  ///< since the last block
-    std::size_t vain_turns_{0};      ///< of any leader, since the last block or from the last long turn on
+    std::size_t vain_turns_{0};  ///< of any leader, since the last block or from the last long turn on
 };
 
 }  // namespace conductor::control

@@ -447,7 +447,7 @@ void Policy::review_leadership() {
     recheck_at_.reset();
     s_.has_successor = false;
     if (!term_) return;
-    watch_.set_others(members_with_turns(s_.peers), has_untried_member(s_.peers));
+    watch_.set_others(members_with_turns(s_.peers));
     auto avoided = failed_targets_.to_avoid(now_, s_.peers, settings_.succession.pace);
     const auto review = term_->choice.review(leader_inputs(), std::move(avoided));
     out_.poll = review.needs_reports;

@@ -246,14 +246,6 @@ std::size_t members_with_turns(const peer_status::View& peers) {
            }));
 }
 
-bool has_untried_member(const peer_status::View& peers) {
-    return std::ranges::any_of(candidates(peers), [](const Candidate& member) {
-        const auto told = member.row->status.continuation;
-        return member.bar == Bar::none && member.rank.trusted &&
-               (told == Continuation::ready || told == Continuation::behind);
-    });
-}
-
 std::vector<ServerId> known_successors(const peer_status::View& peers) {
     std::vector<ServerId> ids;
     // A follower has no contact with the others in Raft.

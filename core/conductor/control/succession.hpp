@@ -82,9 +82,6 @@ struct LeaderFacts {
 /// The number of other members that would get a turn if no block came.
 [[nodiscard]] std::size_t members_with_turns(const peer_status::View& peers);
 
-/// One of them reports that it has not lately had a turn.
-[[nodiscard]] bool has_untried_member(const peer_status::View& peers);
-
 /// For peer_status::Status::successors.
 [[nodiscard]] std::vector<ServerId> known_successors(const peer_status::View& peers);
 

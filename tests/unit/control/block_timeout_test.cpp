@@ -216,20 +216,6 @@ TEST_CASE("silence moves leadership once for a block, to a ready node that answe
     CHECK(stops_for(ready, 0s) == has_produced);
 }
 
-TEST_CASE("a second turn is short while another member has had none, and a third one is long", "[control]") {
-    BlockWatch watch{{}, 10s, 23s};
-    const bool untried = GENERATE(true, false);
-    watch.set_others(2, untried);
-    CHECK(watch.limit(Fitness::unhealthy) == 23s);
-    watch.give_up(start_of_time, Term{5}, Overdue::commit);
-    CHECK(watch.limit(Fitness::unhealthy) == (untried ? 5s : 23s));
-    if (GENERATE(true, false))
-        watch.give_up(start_of_time, Term{7}, Overdue::commit);
-    else
-        watch.block_stored(start_of_time, BlockNumber{11}, 0, false);
-    CHECK(watch.limit(Fitness::unhealthy) == 23s);
-}
-
 TEST_CASE("gossip counts as lost only if two nodes get none, and one is fed", "[control]") {
     TimedLeader leader;
     const auto fed = [](const ServerId& id) {
