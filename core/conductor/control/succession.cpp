@@ -142,8 +142,10 @@ Verdict while_impaired(const LeaderFacts& facts) {
 // gate can never show more, and must not keep a leader whose own signer is dead.
 bool awaits_certificate(const LeaderFacts& facts, const PeerEntry& row) {
     const auto age = row.status.certificates_passed;
-    return facts.fails_by_certificate && facts.own.continuation == Continuation::ready && age &&
-           !(row.asked_at && *row.asked_at - *age > facts.failing_since);
+    const bool goes_on = facts.own.continuation == Continuation::ready || facts.unimported;
+    if (!facts.fails_by_certificate || !goes_on) return false;
+    if (!row.known) return row.age.has_value();  // it restarts or stalls, and will report again
+    return age && !(row.asked_at && *row.asked_at - *age > facts.failing_since);
 }
 
 // The import may end at any moment, and a transfer to an unfit member would cost more than it. A member that

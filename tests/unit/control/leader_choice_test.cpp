@@ -54,6 +54,39 @@ TEST_CASE("only a member with a certificate gate must have passed it since", "[c
     CHECK(leader.choice.verdict().successors.empty() == (age == 3s));
 }
 
+TEST_CASE("a member that has fallen silent may have an expired certificate too", "[control][leader_choice]") {
+    LeaderFixture leader;
+    leader.now += 5s;
+    leader.review();
+    leader.situation.health = unhealthy_status(FaultClass::hard);
+    leader.situation.health.only_certificates = true;
+    auto& standby = leader.situation.peers.rows[0];
+    standby.known = false;
+    standby.status = {};
+    standby.age = GENERATE(as<std::optional<Duration>>{}, std::nullopt, 3s);
+    leader.review();
+    CHECK(leader.choice.verdict().successors.empty() == standby.age.has_value());
+}
+
+TEST_CASE("a hung import does not excuse a successor from its certificate gate", "[control][leader_choice]") {
+    LeaderFixture leader;
+    leader.node_head = BlockNumber{9};
+    leader.situation.health = unhealthy_status(FaultClass::hard);
+    leader.situation.health.only_certificates = true;
+    auto& standby = leader.situation.peers.rows[0];
+    standby.status.contains = block(10);
+    standby.status.continuation = peer_status::Continuation::ready;
+    standby.status.certificates_passed = 1min;
+    for (int seconds = 0; seconds < 5; ++seconds) {
+        standby.asked_at = leader.now += 1s;
+        auto inputs = leader.inputs();
+        inputs.node_seen_at = leader.now;
+        (void)leader.choice.review(inputs, {});
+    }
+    REQUIRE(leader.choice.import_hangs());
+    CHECK(leader.choice.verdict().successors.empty());
+}
+
 TEST_CASE("a hung import moves leadership only to a member that is no worse, and has not given up",
           "[control][leader_choice]") {
     LeaderFixture leader;
