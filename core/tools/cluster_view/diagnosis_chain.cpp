@@ -164,8 +164,10 @@ Advice advice_for_start(const Diagnosis& d) {
         !node_is_silent(leader))
         return move_on(d, untried)
             .value_or(Advice{Action::restart_node, {leader.id}, {}, remedy_of_failed_start(leader)});
-    if (!report.start.blocker && !why_unfit(d.cluster, leader) && !stands_still(d.cluster, report))
-        return {Action::wait};
+    // Each call of a start has its time limit. A restart or a transfer would only begin a slow start anew.
+    const bool is_starting = leader.conductord && !report.waits_for && report.head;
+    const bool is_early = !why_unfit(d.cluster, leader) && !stands_still(d.cluster, report);
+    if (!report.start.blocker && (is_starting || is_early)) return {Action::wait};
     return move_on(d, untried)
         .value_or(Advice{Action::restart_node,
                          {leader.id},

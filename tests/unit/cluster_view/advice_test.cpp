@@ -108,6 +108,16 @@ TEST_CASE_METHOD(Three, "a sequencer that builds nothing is a stopped chain, one
     CHECK(command() == Words{"resume", "a"});
 }
 
+TEST_CASE_METHOD(Three, "a slow start is left alone while no call has failed", "[cluster_view]") {
+    a.sequencing = false;
+    a.health = b.health = c.health = Health::stalled;
+    a.head_age_ms = a.stored_head_age_ms = 20'000;
+    CHECK(first().code == Code::no_sequencer);
+    CHECK(first().advice.action == Action::wait);
+    a.start.blocker = StartBlocker{WaitReason::head_unreadable};
+    CHECK(first().advice.action != Action::wait);
+}
+
 TEST_CASE_METHOD(Three, "the chain has stopped only when a block is overdue", "[cluster_view]") {
     struct Pace {
         std::optional<std::int64_t> measured_ms;
