@@ -221,6 +221,7 @@ int hunt(const Options& given) {
         const bool placed = std::ranges::count(planted_misplaced, planted_names[i]) == 0;
         const auto usual = hunt_of_fault(planted_names[i]);
         const auto first = options.first + usual.first;
+        options.plain = options.plain || usual.plain;
         for (auto seed = first; placed && found.empty() && seed < first + options.seeds.value_or(usual.seeds);
              ++seed) {
             if (const auto sign = how_it_shows(options, seed, i); !sign.empty())

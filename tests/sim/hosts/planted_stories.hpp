@@ -99,14 +99,17 @@ namespace conductor::sim::hosts {
     return stories.at(fault);
 }
 
-/// A fault that needs two conditions and one short event shows in about one twin of 5,000. Its hunt begins
-/// shortly before such a seed, and may take as many seeds as the long stage.
 struct Hunt {
     std::uint64_t first{0};
     std::uint64_t seeds{2000};
+    bool plain{false};
 };
 [[nodiscard]] inline Hunt hunt_of_fault(std::string_view fault) {
-    return fault == "slow_import_chooses_an_unfit_member" ? Hunt{16'800, 20'000} : Hunt{};
+    // It needs two conditions and one short event, so it shows in about one twin of 5,000. The hunt begins
+    // shortly before such a seed, and may take as many seeds as the long stage.
+    if (fault == "slow_import_chooses_an_unfit_member") return {.first = 16'800, .seeds = 20'000};
+    // It needs a rare pair of events, and no standing condition.
+    return {.plain = fault == "pace_keeps_a_killed_node"};
 }
 
 }  // namespace conductor::sim::hosts
