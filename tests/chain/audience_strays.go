@@ -95,6 +95,7 @@ func (a *AudienceCase) interruptEngine(h *Host) {
 	h.engine.stop()
 	a.testbed.watch(8 * time.Second)
 	a.revive(h)
+	a.testbed.watch(2 * time.Second) // op-geth answers calls before it handles SIGTERM
 }
 
 func (a *AudienceCase) transferWhenReady(to *Host) {
