@@ -144,7 +144,7 @@ bool awaits_certificate(const LeaderFacts& facts, const PeerEntry& row) {
     const auto age = row.status.certificates_passed;
     const bool goes_on = facts.own.continuation == Continuation::ready || facts.unimported;
     if (!facts.fails_by_certificate || !goes_on) return false;
-    if (!row.known) return row.age.has_value();  // it restarts or stalls, and will report again
+    if (!row.known) return row.has_certificate_gate;
     return age && !(row.asked_at && *row.asked_at - *age > facts.failing_since);
 }
 

@@ -183,6 +183,7 @@ View Table::view(Instant now) const {
         row.claim = record.claim;
         if (now < record.lack_counts_until) row.lacked_gossip = record.lacked_gossip;
         row.blind_to_reorganisations = !record.status.follows_reorganisations;
+        row.has_certificate_gate = record.status.certificates_passed.has_value();
         row.known = known(now, record);
         if (!row.known) continue;
         row.status = record.status;

@@ -159,6 +159,7 @@ struct PeerEntry {
     // From its last response, however old.
     bool witness{false};
     bool blind_to_reorganisations{false};
+    bool has_certificate_gate{false};
     Tristate in_raft{Tristate::unknown};  ///< it answers this leader in Raft; the control loop sets it
     bool log_lags{false};  ///< it lacks entries that were committed over a second ago; set with `in_raft`
     std::optional<Instant> asked_at{};    ///< `status` is no older than this

@@ -63,9 +63,10 @@ TEST_CASE("a member that has fallen silent may have an expired certificate too",
     auto& standby = leader.situation.peers.rows[0];
     standby.known = false;
     standby.status = {};
-    standby.age = GENERATE(as<std::optional<Duration>>{}, std::nullopt, 3s);
+    standby.age = 3s;
+    standby.has_certificate_gate = GENERATE(false, true);
     leader.review();
-    CHECK(leader.choice.verdict().successors.empty() == standby.age.has_value());
+    CHECK(leader.choice.verdict().successors.empty() == standby.has_certificate_gate);
 }
 
 TEST_CASE("a hung import does not excuse a successor from its certificate gate", "[control][leader_choice]") {

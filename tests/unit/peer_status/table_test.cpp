@@ -53,6 +53,16 @@ TEST_CASE("a member that was never asked is unknown, and the first poll has not 
     CHECK_FALSE(view.all_voters_known());
 }
 
+TEST_CASE("a silent member has a certificate gate if its last report had one", "[peers]") {
+    auto table = three();
+    auto status = well(b);
+    status.certificates_passed = 1s;
+    (void)table.answered(start, b, status);
+    (void)table.answered(start, c, well(c));
+    CHECK(table.view(start + 1min).find(b)->has_certificate_gate);
+    CHECK_FALSE(table.view(start + 1min).find(c)->has_certificate_gate);
+}
+
 TEST_CASE("the own id is not part of the table", "[peers]") {
     CHECK(three().view(start).find(a) == nullptr);
     CHECK(three().view(start).find(b) != nullptr);
