@@ -171,6 +171,7 @@ std::string Succession::fingerprint(Instant now) const {
 std::string BlockWatch::fingerprint(Instant now) const {
     std::string text = now < distrusted_until_ ? "Wd" : "W";
     if (begun_anew_) text += "s";
+    // The model's other members report no turns, so `turns_` decides nothing there.
     if (expected_since_ && limit(Fitness::aged) > turn_) text += "l";
     if (expected_since_)
         text += capped(now - *expected_since_, timeout_) + capped(now - worked_at_, limit(Fitness::unhealthy));

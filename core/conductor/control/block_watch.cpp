@@ -51,6 +51,7 @@ void BlockWatch::block_stored(Instant now, BlockNumber number, std::uint64_t tim
     const auto took = now - std::exchange(block_begun_at_, now);
     if (vain_turns_ > 0 && took > timeout_ && took <= long_turn_) slow_until_ = now + slowness_lasts;
     vain_turns_ = 0;
+    turns_ = {};
     stored_ = number;
     lasts_until_ = {};
     begun_anew_ = false;
@@ -60,6 +61,7 @@ void BlockWatch::block_stored(Instant now, BlockNumber number, std::uint64_t tim
 
 void BlockWatch::give_up(Instant now, Term term, Overdue why) {
     if (why == Overdue::gossip || why == Overdue::gossip_ended) round_.give_up(now, term);
+    turns_.give_up(term);
     gave_up_in_ = term;
     distrusted_until_ = now + distrust_span;
     worked_at_ = now;

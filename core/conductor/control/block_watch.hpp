@@ -9,6 +9,7 @@
 
 #include "core/conductor/control/block_time.hpp"
 #include "core/conductor/control/gossip_round.hpp"
+#include "core/conductor/control/turns.hpp"
 #include "core/conductor/peer_status/table.hpp"
 #include "core/lib/base/clock.hpp"
 
@@ -43,6 +44,7 @@ public:
     void leader_changed(Instant now, bool was_led);
     /// So many other members would take a turn.
     void set_others(std::size_t count) { others_ = count; }
+    void note_turns(const peer_status::View& peers) { turns_.note(peers); }
     /// The node has taken a posted block or offered a new one.
     void node_worked(Instant now) { worked_at_ = now; }
     /// Unless a block comes, the present turn lasts at least until then.
@@ -70,6 +72,7 @@ public:
     /// The term in which this member first gave up in the present round of lost gossip, or zero.
     [[nodiscard]] Term gossip_lost_in() const { return round_.joined_in(); }
     [[nodiscard]] const std::set<ServerId>& had_turn() const { return round_.had_turn(); }
+    [[nodiscard]] const Turns& turns() const { return turns_; }
     /// The time that the present turn may last without a sign of work.
     [[nodiscard]] Duration limit(Fitness fitness) const;
     /// Since when a block has been expected without a sign of work.
@@ -96,6 +99,7 @@ private:
     Term gave_up_in_;
     Instant distrusted_until_{};
     GossipRound round_;
+    Turns turns_;
     Instant block_begun_at_{};
     Instant slow_until_{};  ///< all turns are long until then
     std::size_t others_{0};

@@ -85,6 +85,9 @@ LeaderChoice::Review LeaderChoice::review(const LeaderInputs& in, std::vector<Se
     const auto overdue = what_is_overdue(in);
     verdict_ = {};
     if (overdue != Overdue::nothing || may_be_outranked(in, own)) {
+        // A turn that is well under way is finished, or it would cost the halt its time twice.
+        const bool may_pass_on =
+            in.settings.added.chooses_target && expects_blocks(in) && !health_has_settled(in);
         const LeaderFacts facts{.peers = s.peers,
                                 .own = own,
                                 .overdue = overdue,
@@ -100,7 +103,9 @@ LeaderChoice::Review LeaderChoice::review(const LeaderInputs& in, std::vector<Se
                                 .gossip_lost_in = in.watch.gossip_lost_in(),
                                 .unimported = import_.hangs() ? s.head : std::nullopt,
                                 .fails_by_certificate = !own.passes && s.health.only_certificates,
-                                .had_turn = in.watch.had_turn()};
+                                .had_turn = in.watch.had_turn(),
+                                .turns = in.watch.turns(),
+                                .term = may_pass_on ? s.term : Term{}};
         verdict_ = succession_.decide(in.now, facts);
     }
     return {.needs_reports = begins_to_fail, .timed_out = overdue == Overdue::commit};

@@ -101,6 +101,7 @@ void Policy::on(const PeersSeen& event) {
     };
     const bool changed = !std::ranges::equal(s_.peers.rows, event.view.rows, same);
     s_.peers = event.view;
+    watch_.note_turns(s_.peers);
     s_.peers.expire(now_);
     if (s_.contacts) mark_contacts(s_.peers, *s_.contacts);
     if (const auto failure = start_refusal(); changed && failure && failure->hold) retries_.end_wait();

@@ -54,8 +54,28 @@ Successors next_in_turn(const LeaderFacts& facts) {
         const auto& row = *member.row;
         const auto& rank = member.rank;
         const bool tried_in_vain = !row.known && has_failed(facts, row);
-        const std::tuple key{!tried_in_vain, rank.trusted, UINT64_MAX - row.status.gave_up_in.value(), rank};
+        const auto turn = facts.turns.of(row);
+        const std::tuple key{!tried_in_vain, rank.trusted && turn == Term{}, UINT64_MAX - turn.value(), rank};
         return rank.continuation != Continuation::cannot ? std::optional{key} : std::nullopt;
+    });
+}
+
+// The last leader has given up, and has passed over a member that is due before this one, as beyond a cut link.
+// A second turn here would break the bound of the halt. This leader keeps its place, because it may have been
+// repaired. An operator's transfer is not passed on, because no member has given up for it.
+Successors passed_over(const LeaderFacts& facts) {
+    const auto has_just_given_up = [&](const PeerEntry& row) {
+        return row.status.gave_up_in != Term{} && row.status.gave_up_in.next() == facts.term;
+    };
+    if (std::ranges::none_of(facts.peers.rows, has_just_given_up)) return {};
+    return grouped(facts.peers, [&](const Candidate& member) {
+        const auto turn = facts.turns.of(*member.row);
+        // A member that does not report its node does not report its turns either.
+        const auto told = member.row->status.continuation;
+        const bool due =
+            turn < facts.turns.own() && (told == Continuation::ready || told == Continuation::behind);
+        const std::tuple key{UINT64_MAX - turn.value(), member.rank};
+        return due && !has_failed(facts, *member.row) ? std::optional{key} : std::nullopt;
     });
 }
 
@@ -267,6 +287,7 @@ Verdict Succession::decide(Instant now, const LeaderFacts& facts) {
         return {Motive::overruled, facts.followers_of_l1};
     if (facts.own.continuation == Continuation::cannot || facts.overdue == Overdue::commit)
         return without_blocks(facts);
+    if (auto due = passed_over(facts); !due.empty()) return {Motive::out_of_turn, std::move(due)};
     if (facts.overdue != Overdue::nothing) {
         auto verdict = while_impaired(facts);
         if (!verdict.successors.empty()) return verdict;

@@ -26,13 +26,14 @@ void mark_contacts(peer_status::View& peers, const std::vector<Contact>& contact
 
 enum class Motive : std::uint8_t {
     none,
-    unable,     ///< its node cannot continue the chain
-    overdue,    ///< its turn has ended without a block
-    gossip,     ///< its blocks reach no other node
-    slow,       ///< its blocks fall ever further behind the clock
-    outranked,  ///< a ready member passes the checks that it fails, or has the blocks that it lacks
-    overruled,  ///< enough other nodes have followed L1, and its own has not
-    planned,    ///< it produces, and another member has been better for a while
+    unable,       ///< its node cannot continue the chain
+    overdue,      ///< its turn has ended without a block
+    out_of_turn,  ///< the last leader could not reach the member that is due
+    gossip,       ///< its blocks reach no other node
+    slow,         ///< its blocks fall ever further behind the clock
+    outranked,    ///< a ready member passes the checks that it fails, or has the blocks that it lacks
+    overruled,    ///< enough other nodes have followed L1, and its own has not
+    planned,      ///< it produces, and another member has been better for a while
 };
 
 struct Verdict {
@@ -67,6 +68,8 @@ struct LeaderFacts {
     std::optional<Head> unimported{};        ///< its engine hangs in the import of this block
     bool fails_by_certificate{false};        ///< and has no other fault
     std::set<ServerId> had_turn{};           ///< the others that have led in this round of lost gossip
+    Turns turns{};
+    Term term{};  ///< zero if this leader takes every turn that it gets
 };
 
 /// The members that could take over from a leader that produces nothing. `least` is what their nodes must

@@ -62,6 +62,8 @@ std::optional<Line> motive_line(const LeaderInputs& in, const LeaderChoice& choi
         return reason(Level::error, "the blocks fall ever further behind the clock, transferring leadership",
                       "falls_behind", {{"head", s.head->number.value()}},
                       "its blocks fall ever further behind the clock");
+    if (motive == Motive::out_of_turn)
+        return handed_on("out_of_turn", "it has led without a block, and another member's turn comes first");
     if (motive == Motive::overruled)
         return handed_on("overruled", "other nodes have followed a reorganisation of L1, and this one has not");
     if (motive == Motive::unable && choice.liveness(in).dead())
@@ -115,14 +117,16 @@ TransferPlan plan_transfer(const LeaderInputs& in, const LeaderChoice& choice, c
     if (blind && !in.settings.added.chooses_target) request.successors.clear();
     request.raft_may_choose = blind || request.successors.empty() || s.node_down();
     for (const auto& row : s.peers.rows)
-        if (motive == Motive::overdue && row.status.gave_up) request.had_turns.push_back(row.member.id);
+        if (motive == Motive::overdue && (row.status.gave_up || in.watch.turns().of(row) != Term{}))
+            request.had_turns.push_back(row.member.id);
     request.after_commit = motive == Motive::planned && commit_wait(in.settings, s, in.watch);
 
     const bool gives_up = motive == Motive::overdue || motive == Motive::gossip || motive == Motive::slow ||
                           choice.import_hangs();
     const bool reset_has_failed = motive == Motive::overruled && s.overrules_log() && in.starts.failure();
-    return {std::move(request), stop_wait(s, gives_up || choice.liveness(in).dead()),
-            gives_up || reset_has_failed, explain(in, choice, began_in)};
+    const bool hurries = gives_up || motive == Motive::out_of_turn || choice.liveness(in).dead();
+    return {std::move(request), stop_wait(s, hurries), gives_up || reset_has_failed,
+            explain(in, choice, began_in)};
 }
 
 // A stuck node answers no stop, and its block is lost already.

@@ -31,7 +31,7 @@ add_test(NAME sim_hosts COMMAND sim_hosts --seeds 400)
 add_test(NAME sim_hosts_twins COMMAND sim_hosts --twins --seeds 300)
 add_test(NAME sim_hosts_chat COMMAND sim_hosts --chat --seeds 100)
 set_tests_properties(sim_hosts_twins sim_hosts_chat PROPERTIES TIMEOUT 900 LABELS sim)
-foreach(seed IN ITEMS 104 136 213 268 168 319 573 628 322 463 479 499)  # the end of a problem, lost gossip, and reorganisations
+foreach(seed IN ITEMS 104 136 213 268 168 319 573 628 322 463 479 499 1548 1853)  # the end of a problem, lost gossip, reorganisations, and turns
   add_test(NAME sim_hosts_chat_${seed} COMMAND sim_hosts --chat --seed ${seed})
   set_tests_properties(sim_hosts_chat_${seed} PROPERTIES TIMEOUT 900 LABELS sim)
 endforeach()

@@ -224,24 +224,6 @@ bool LivenessJudge::deserves_to_lead(const Host& leader) const {
     });
 }
 
-// docs/design/control-loop.md#additions-to-the-48-s-bound
-void LivenessJudge::note_further_turns(const Host* able) {
-    if (chain_.runs()) {
-        led_in_vain_.clear();
-        further_turns_ = {};
-        went_round_cut_ = false;
-        return;
-    }
-    for (const auto* host : hosts()) {
-        const auto turn = settings_of(*host).member.policy.long_turn;
-        if (!host->conductor && led_in_vain_.erase(host) > 0) further_turns_ += turn;
-        if (!host->conductor || !host->conductor->is_elected()) continue;
-        led_in_vain_.insert(host);
-        const bool is_cut_off = able != nullptr && led_in_vain_.size() > 1 && !world_.reaches(*host, able);
-        if (is_cut_off && !std::exchange(went_round_cut_, true)) further_turns_ += turn;
-    }
-}
-
 void LivenessJudge::sample() {
     world_.schedule.after(sample_period, [this] { sample(); });
     const auto now = world_.schedule.now();
@@ -259,9 +241,8 @@ void LivenessJudge::sample() {
                       ? std::nullopt
                       : std::optional{std::max(able_since_.value_or(now), world_.transfer_asked_at)};
     slow_calls_ = able == nullptr ? Duration{} : std::max(slow_calls_, time_for_slow_calls(hosts()));
-    note_further_turns(able);
-    if (able != nullptr && now - *able_since_ > progress_limit + time_to_notice(*able) + able->node.build_time +
-                                                    slow_calls_ + further_turns_)
+    if (able != nullptr &&
+        now - *able_since_ > progress_limit + time_to_notice(*able) + able->node.build_time + slow_calls_)
         accuse("progress: the chain stands although " + able->id + " could produce");
 
     judge_pace();

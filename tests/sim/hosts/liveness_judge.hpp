@@ -5,7 +5,6 @@
 #include <deque>
 #include <map>
 #include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -40,7 +39,6 @@ public:
 
 private:
     void sample();
-    void note_further_turns(const Host* able);
     void judge_pace();
     void accuse(const std::string& text);
     [[nodiscard]] std::vector<const Host*> hosts() const;
@@ -51,10 +49,7 @@ private:
     World& world_;
     const Chain& chain_;
     std::optional<Instant> able_since_;
-    Duration slow_calls_{};              ///< what they may add to the present halt
-    std::set<const Host*> led_in_vain_;  ///< since the last block
-    Duration further_turns_{};           ///< that restarts and a cut link add to the present halt
-    bool went_round_cut_{false};
+    Duration slow_calls_{};  ///< what they may add to the present halt
     /// The others cannot know that the override has ended. The time is the last one at which they could not
     /// ask.
     std::map<const Host*, Instant> last_heard_overridden_;

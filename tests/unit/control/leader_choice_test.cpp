@@ -69,6 +69,53 @@ TEST_CASE("a member that has fallen silent may have an expired certificate too",
     CHECK(leader.choice.verdict().successors.empty() == standby.has_certificate_gate);
 }
 
+TEST_CASE("a member that restarts during a halt keeps its place in the turns", "[control][leader_choice]") {
+    LeaderFixture leader;
+    leader.situation.health = unhealthy_status(FaultClass::stale);
+    leader.situation.peers.rows = {having_given_up(peer_b, 4), having_given_up(peer_c, 3)};
+    leader.watch.note_turns(leader.situation.peers);
+    const bool block_came = GENERATE(false, true);
+    if (block_came) leader.watch.block_stored(leader.now, BlockNumber{10}, 0, false);
+    leader.situation.peers.rows[0] = peer(peer_b);
+    leader.now += 23s;
+    leader.review();
+    REQUIRE(leader.choice.verdict().motive == Motive::overdue);
+    CHECK(leader.choice.verdict().successors.front() == std::vector{block_came ? peer_b : peer_c});
+}
+
+TEST_CASE("a turn that comes too early is passed on, unless an operator has given it",
+          "[control][leader_choice]") {
+    using peer_status::Continuation;
+    LeaderFixture leader;
+    leader.situation.term = Term{7};
+    leader.watch.give_up(leader.now, Term{4}, Overdue::commit);
+    auto& rows = leader.situation.peers.rows;
+    rows = {having_given_up(peer_b, 6), standby(peer_c, Continuation::ready)};
+    const auto passes_on = [&] {
+        leader.review();
+        return leader.choice.verdict().motive == Motive::out_of_turn;
+    };
+    REQUIRE(passes_on());
+    CHECK(leader.choice.verdict().successors == Successors{{peer_c}});
+
+    SECTION("the last leader has not given up") {
+        rows[0] = having_given_up(peer_b, 5);
+    }
+    SECTION("the other member has had a later turn") {
+        rows[1].status.gave_up_in = Term{5};
+    }
+    SECTION("the other member reports no turns") {
+        rows[1].status.continuation = Continuation::unknown;
+    }
+    SECTION("the turn is well under way") {
+        leader.now += 3s;
+    }
+    SECTION("a block has come") {
+        leader.watch.block_stored(leader.now, BlockNumber{11}, 0, false);
+    }
+    CHECK_FALSE(passes_on());
+}
+
 TEST_CASE("a hung import does not excuse a successor from its certificate gate", "[control][leader_choice]") {
     LeaderFixture leader;
     leader.node_head = BlockNumber{9};

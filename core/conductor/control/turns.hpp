@@ -1,0 +1,34 @@
+// Who has led in vain since the last block (docs/design/control-loop.md#block-timeout). Each member keeps this
+// for all, because one that restarts forgets its turn, and would get another before the member that is due.
+// Pure.
+#pragma once
+
+#include <algorithm>
+#include <map>
+
+#include "core/conductor/peer_status/table.hpp"
+
+namespace conductor::control {
+
+class Turns {
+public:
+    void give_up(Term term) { own_ = term; }
+    void note(const peer_status::View& peers) {
+        for (const auto& row : peers.rows)
+            if (row.status.gave_up_in != Term{}) others_[row.member.id] = row.status.gave_up_in;
+    }
+
+    /// The term of this member's last turn, or zero.
+    [[nodiscard]] Term own() const { return own_; }
+    /// The same for another member. Its own report may name a turn from before the last block.
+    [[nodiscard]] Term of(const peer_status::PeerEntry& row) const {
+        const auto found = others_.find(row.member.id);
+        return std::max(row.status.gave_up_in, found == others_.end() ? Term{} : found->second);
+    }
+
+private:
+    Term own_;
+    std::map<ServerId, Term> others_;
+};
+
+}  // namespace conductor::control
