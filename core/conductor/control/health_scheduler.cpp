@@ -126,8 +126,8 @@ std::optional<Instant> HealthScheduler::certificates_passed_at(Instant now) cons
     for (const auto& check : checks_) {
         const auto* settings = aggregator_.settings_of(check.instance);
         if (settings == nullptr || !settings->tests_certificate || settings->role != CheckRole::gate) continue;
-        oldest =
-            std::min(oldest.value_or(Instant::max()), check.passed_at.value_or(now - peer_status::long_ago));
+        const auto passed_at = std::max(check.passed_at.value_or(Instant::min()), now - peer_status::long_ago);
+        oldest = std::min(oldest.value_or(Instant::max()), passed_at);
     }
     return oldest;
 }
