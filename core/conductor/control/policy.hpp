@@ -172,6 +172,7 @@ public:
     [[nodiscard]] bool awaits_certificate() const {
         return s_.acts_as_leader() && !s_.has_successor && term_->choice.verdict().awaits_certificate;
     }
+    [[nodiscard]] bool starts_sequencer() const { return std::holds_alternative<Starting>(action_); }
     [[nodiscard]] bool stop_in_flight() const { return calls_.has<StopSequencer>(); }
     /// While this holds, the node must hear that it does not lead, or its stop could wait for ever.
     [[nodiscard]] bool stops_node() const { return settings_.added.unblocks_stop && stop_in_flight(); }

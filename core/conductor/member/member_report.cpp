@@ -197,6 +197,7 @@ report::Report Member::full_report(const report::Facts& facts) const {
     out.waits_for = policy.wait_reason(now());
     if (now() < refusal_counts_until_) out.refused_commit = refused_commit_;
     out.stray_caller = stray_caller();
+    out.starts_sequencer = policy.starts_sequencer();
     out.awaits_certificate = policy.awaits_certificate();
     if (const auto unheard = watch_.hearing().unheard(now()); unheard && !has_foreign_node())
         out.unheard_ms = *unheard / std::chrono::milliseconds{1};

@@ -117,6 +117,9 @@ Advice advice_for_start(const Diagnosis& d) {
     const auto untried = [&](const Member& member) { return !has_had_its_turn(d.cluster, member); };
     const auto blocker = report.start.blocker.value_or(StartBlocker{});
     if (auto advice = advice_for_wait(d)) return *advice;
+    // Each call of a start has its time limit. A restart or a transfer would only begin a slow start anew.
+    if (report.starts_sequencer && !report.start.blocker && report.head && !d.cluster.forked(leader))
+        return {Action::wait};
     if (node_is_silent(leader)) return move_on(d, any_member).value_or(advice_for_health(leader));
     if (blocker.reason == fork || (d.cluster.forked(leader) && blocker.reason != peer_silent))
         return advice_for_fork(d);
@@ -164,10 +167,8 @@ Advice advice_for_start(const Diagnosis& d) {
         !node_is_silent(leader))
         return move_on(d, untried)
             .value_or(Advice{Action::restart_node, {leader.id}, {}, remedy_of_failed_start(leader)});
-    // Each call of a start has its time limit. A restart or a transfer would only begin a slow start anew.
-    const bool is_starting = leader.conductord && !report.waits_for && report.head;
-    const bool is_early = !why_unfit(d.cluster, leader) && !stands_still(d.cluster, report);
-    if (!report.start.blocker && (is_starting || is_early)) return {Action::wait};
+    if (!report.start.blocker && !why_unfit(d.cluster, leader) && !stands_still(d.cluster, report))
+        return {Action::wait};
     return move_on(d, untried)
         .value_or(Advice{Action::restart_node,
                          {leader.id},

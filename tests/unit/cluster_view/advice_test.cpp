@@ -109,9 +109,11 @@ TEST_CASE_METHOD(Three, "a sequencer that builds nothing is a stopped chain, one
 }
 
 TEST_CASE_METHOD(Three, "a slow start is left alone while no call has failed", "[cluster_view]") {
-    a.sequencing = false;
+    a.sequencing = GENERATE(std::optional{false}, std::optional<bool>{});
     a.health = b.health = c.health = Health::stalled;
     a.head_age_ms = a.stored_head_age_ms = 20'000;
+    CHECK(first().advice.action != Action::wait);
+    a.starts_sequencer = true;
     CHECK(first().code == Code::no_sequencer);
     CHECK(first().advice.action == Action::wait);
     a.start.blocker = StartBlocker{WaitReason::head_unreadable};
