@@ -30,6 +30,11 @@ void BlockWatch::leader_changed(Instant now, bool was_led) {
     if (now - stored_at_ >= long_turn_) slow_until_ = {};
 }
 
+void BlockWatch::note_turns(const peer_status::View& peers) {
+    turns_.note(peers);
+    members_ = peers.rows.size();
+}
+
 void BlockWatch::begin_anew(Instant now) {
     if (!begun_anew_) worked_at_ = block_begun_at_ = now;
     begun_anew_ = true;
@@ -50,7 +55,7 @@ void BlockWatch::block_stored(Instant now, BlockNumber number, std::uint64_t tim
     block_time_.block_stored(number.value(), timestamp_s);
     const auto took = now - std::exchange(block_begun_at_, now);
     if (vain_turns_ > 0 && took > timeout_ && took <= long_turn_) slow_until_ = now + slowness_lasts;
-    vain_turns_ = 0;
+    vain_turns_ = own_turns_ = 0;
     turns_ = {};
     stored_ = number;
     lasts_until_ = {};
@@ -62,6 +67,7 @@ void BlockWatch::block_stored(Instant now, BlockNumber number, std::uint64_t tim
 void BlockWatch::give_up(Instant now, Term term, Overdue why) {
     if (why == Overdue::gossip || why == Overdue::gossip_ended) round_.give_up(now, term);
     turns_.give_up(term);
+    own_turns_ = now - worked_at_ >= long_turn_ ? 1 : own_turns_ + 1;
     gave_up_in_ = term;
     distrusted_until_ = now + distrust_span;
     worked_at_ = now;
@@ -95,7 +101,9 @@ Duration BlockWatch::limit(Fitness fitness) const {
     // all slow. As many turns are long as is possible if no member is to wait for two of them. The first goes
     // to a node that has not been tried, because op-node stays busy with a discarded block.
     const bool tries_long = vain_turns_ >= std::max<std::size_t>(others_, 1);
-    if (tries_long || worked_at_ < slow_until_) return long_turn_;
+    // Beside a cut link the members see different reigns, and that count may never choose this one.
+    const bool was_left_out = own_turns_ >= std::max<std::size_t>(members_, 2);
+    if (tries_long || was_left_out || worked_at_ < slow_until_) return long_turn_;
     // The timeout fits a sequencer that is running. After a common fault, the first block may be slow.
     return worked_at_ >= distrusted_until_ ? timeout_ : turn_;
 }

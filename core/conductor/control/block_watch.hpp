@@ -44,7 +44,7 @@ public:
     void leader_changed(Instant now, bool was_led);
     /// So many other members would take a turn.
     void set_others(std::size_t count) { others_ = count; }
-    void note_turns(const peer_status::View& peers) { turns_.note(peers); }
+    void note_turns(const peer_status::View& peers);
     /// The node has taken a posted block or offered a new one.
     void node_worked(Instant now) { worked_at_ = now; }
     /// Unless a block comes, the present turn lasts at least until then.
@@ -103,7 +103,9 @@ private:
     Instant block_begun_at_{};
     Instant slow_until_{};  ///< all turns are long until then
     std::size_t others_{0};
+    std::size_t members_{0};     ///< the others, also those that take no turn
     std::size_t vain_turns_{0};  ///< of any leader, since the last block or from the last long turn on
+    std::size_t own_turns_{0};   ///< the same for this member alone
 };
 
 }  // namespace conductor::control

@@ -105,10 +105,11 @@ LeaderChoice::Review LeaderChoice::review(const LeaderInputs& in, std::vector<Se
                                 .fails_by_certificate = !own.passes && s.health.only_certificates,
                                 .had_turn = in.watch.had_turn(),
                                 .turns = in.watch.turns(),
-                                .term = may_pass_on ? s.term : Term{}};
+                                .term = may_pass_on ? s.term : Term{},
+                                .elected_at = elected_at_};
         verdict_ = succession_.decide(in.now, facts);
     }
-    return {.needs_reports = begins_to_fail, .timed_out = overdue == Overdue::commit};
+    return {.needs_reports = begins_to_fail || verdict_.awaits_turn, .timed_out = overdue == Overdue::commit};
 }
 
 // This leader can go on itself, so a better member that the strategy leaves out is no reason to stop.

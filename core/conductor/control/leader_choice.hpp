@@ -35,7 +35,7 @@ struct LeaderInputs {
 class LeaderChoice {
 public:
     struct Review {
-        bool needs_reports{false};  ///< a failure has begun, whose cause may have hit the other members too
+        bool needs_reports{false};  ///< the verdict depends on what the other members say now
         bool timed_out{false};      ///< the block timeout has expired
     };
 

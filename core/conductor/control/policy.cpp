@@ -446,13 +446,14 @@ void Policy::while_idle() {
 
 void Policy::review_leadership() {
     recheck_at_.reset();
-    s_.has_successor = false;
+    s_.has_successor = s_.awaits_turn = false;
     if (!term_) return;
     watch_.set_others(members_with_turns(s_.peers));
     auto avoided = failed_targets_.to_avoid(now_, s_.peers, settings_.succession.pace);
     const auto review = term_->choice.review(leader_inputs(), std::move(avoided));
     out_.poll = review.needs_reports;
     s_.has_successor = term_->choice.verdict().motive != Motive::none;
+    s_.awaits_turn = term_->choice.verdict().awaits_turn;
     s_.may_hand_over = now_ >= transfer_allowed_at();
     if (!s_.may_hand_over) recheck_at_ = transfer_allowed_at();
     if (review.timed_out && !s_.has_successor) watch_.give_up(now_, s_.term, Overdue::commit);

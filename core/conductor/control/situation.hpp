@@ -67,6 +67,7 @@ struct Situation {
     LoopState prev;
     bool prev_presumed{false};  ///< `prev.active` is a guess until the node responds
     bool has_successor{false};  ///< this leader should transfer leadership now
+    bool awaits_turn{false};    ///< it may have to pass leadership on, and learns that in a moment
     bool may_hand_over{true};   ///< the rate limit allows that now
 
     [[nodiscard]] bool ready() const { return confirmed && node_hold != WaitReason::no_conductor; }

@@ -61,6 +61,7 @@ Choice next_action(Instant now, const Situation& s, const LoopRules& rules) {
         return s.may_hand_over ? Choice{LoopAction::hand_over} : wait_for(WaitReason::rate_limit);
     // A start would succeed, but bring no block, and the stop that follows would get no answer.
     if (s.stuck() && s.sequencer.active() != Active::yes) return wait_for(WaitReason::node_stuck);
+    if (s.awaits_turn && s.sequencer.active() != Active::yes) return wait_for(WaitReason::transferring);
     // A sequencer that fails its checks is better than none.
     if (s.sequencer.active() != Active::yes) return {LoopAction::start};
     return {s.sibling ? LoopAction::stop_sibling : LoopAction::sequence};

@@ -60,23 +60,37 @@ Successors next_in_turn(const LeaderFacts& facts) {
     });
 }
 
-// The last leader has given up, and has passed over a member that is due before this one, as beyond a cut link.
-// A second turn here would break the bound of the halt. This leader keeps its place, because it may have been
-// repaired. An operator's transfer is not passed on, because no member has given up for it.
-Successors passed_over(const LeaderFacts& facts) {
+// The members whose last turn is longer ago than this leader's.
+Successors due_before_leader(const LeaderFacts& facts) {
+    return grouped(facts.peers, [&](const Candidate& member) {
+        const auto& row = *member.row;
+        const auto turn = facts.turns.of(row);
+        // A member that does not report its node does not report its turns either. One whose sequencer runs
+        // has just had its turn.
+        const auto told = row.status.continuation;
+        const bool due = turn < facts.turns.own() && row.status.active != Tristate::yes &&
+                         (told == Continuation::ready || told == Continuation::behind);
+        const std::tuple key{UINT64_MAX - turn.value(), member.rank};
+        return due && !has_failed(facts, row) ? std::optional{key} : std::nullopt;
+    });
+}
+
+// If the last leader has given up, it has passed over those members, as beyond a cut link. A second turn here
+// would break the bound of the halt. This leader keeps its place, because it may have been repaired. An
+// operator's transfer is not passed on, because no member has given up for it. Only new reports tell the two
+// apart, and the start waits for them: op-node would stay busy with a discarded block in its own next turn.
+std::optional<Verdict> out_of_turn(const LeaderFacts& facts) {
+    if (facts.term == Term{} || facts.won_at) return std::nullopt;
+    auto due = due_before_leader(facts);
+    if (due.empty()) return std::nullopt;
     const auto has_just_given_up = [&](const PeerEntry& row) {
         return row.status.gave_up_in != Term{} && row.status.gave_up_in.next() == facts.term;
     };
-    if (std::ranges::none_of(facts.peers.rows, has_just_given_up)) return {};
-    return grouped(facts.peers, [&](const Candidate& member) {
-        const auto turn = facts.turns.of(*member.row);
-        // A member that does not report its node does not report its turns either.
-        const auto told = member.row->status.continuation;
-        const bool due =
-            turn < facts.turns.own() && (told == Continuation::ready || told == Continuation::behind);
-        const std::tuple key{UINT64_MAX - turn.value(), member.rank};
-        return due && !has_failed(facts, *member.row) ? std::optional{key} : std::nullopt;
-    });
+    if (std::ranges::any_of(facts.peers.rows, has_just_given_up))
+        return Verdict{Motive::out_of_turn, std::move(due)};
+    const auto outdated = [&](const PeerEntry& row) { return row.known && row.asked_at < facts.elected_at; };
+    return std::ranges::any_of(facts.peers.rows, outdated) ? std::optional{Verdict{.awaits_turn = true}}
+                                                           : std::nullopt;
 }
 
 // A sequencer that this leader cannot reach may still reach a member that cannot produce, such as a witness.
@@ -287,7 +301,7 @@ Verdict Succession::decide(Instant now, const LeaderFacts& facts) {
         return {Motive::overruled, facts.followers_of_l1};
     if (facts.own.continuation == Continuation::cannot || facts.overdue == Overdue::commit)
         return without_blocks(facts);
-    if (auto due = passed_over(facts); !due.empty()) return {Motive::out_of_turn, std::move(due)};
+    if (auto verdict = out_of_turn(facts)) return std::move(*verdict);
     if (facts.overdue != Overdue::nothing) {
         auto verdict = while_impaired(facts);
         if (!verdict.successors.empty()) return verdict;

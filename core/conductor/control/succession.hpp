@@ -41,6 +41,7 @@ struct Verdict {
     Successors successors{};
     Overdue overdue{Overdue::nothing};  ///< with the motives `gossip` and `slow`
     bool awaits_certificate{false};     ///< a member would be better if it had passed its certificates anew
+    bool awaits_turn{false};            ///< the next reports may show that its turn comes too early
 };
 
 struct SuccessionRules {
@@ -70,6 +71,7 @@ struct LeaderFacts {
     std::set<ServerId> had_turn{};           ///< the others that have led in this round of lost gossip
     Turns turns{};
     Term term{};  ///< zero if this leader takes every turn that it gets
+    Instant elected_at{};
 };
 
 /// The members that could take over from a leader that produces nothing. `least` is what their nodes must

@@ -110,6 +110,9 @@ endforeach()
 # The only working node is out of the second leader's reach.
 add_test(NAME sim_hosts_19191 COMMAND sim_hosts --seed 19191)
 set_tests_properties(sim_hosts_19191 PROPERTIES LABELS sim)
+# Beside a cut link, only the member in the middle builds, and very slowly.
+add_test(NAME sim_hosts_slow_nodes_134 COMMAND sim_hosts --story slow_nodes --seed 134)
+set_tests_properties(sim_hosts_slow_nodes_134 PROPERTIES LABELS sim)
 # A drain's transfer times out on a thin link.
 add_test(NAME sim_hosts_9300236 COMMAND sim_hosts --plain --seed 9300236)
 set_tests_properties(sim_hosts_9300236 PROPERTIES LABELS sim)

@@ -148,6 +148,7 @@ plant(missing_builders_move_leadership conductor/control/succession.cpp
   [[ return now >= since + rules_.settle;]] [[ return PLANTED || now >= since + rules_.settle;]])
 plant(no_member_relays_leadership conductor/control/succession.cpp
   [[    if (successors.empty()) successors = relays]] [[    if (!PLANTED && successors.empty()) successors = relays]])
+plant(cut_link_hides_the_long_turn conductor/control/block_watch.cpp [[ was_left_out = ]] [[ was_left_out = !PLANTED && ]])
 plant(turns_end_after_one_round conductor/control/succession.cpp
   [[        const bool tried_in_vain]] [[        if (PLANTED && !rank.trusted) return std::optional<std::tuple<bool, bool, std::uint64_t, peer_status::Rank>>{};
         const bool tried_in_vain]])
@@ -165,7 +166,7 @@ plant(stall_causes_an_election raft/consensus/raft.cpp
 plant(turns_never_grow conductor/control/block_watch.cpp
   [[    const bool tries_long = ]] [[    const bool tries_long = !PLANTED && ]])
 plant(slow_blocks_are_forgotten conductor/control/block_watch.cpp
-  [[    if (tries_long || worked_at_ < slow_until_)]] [[    if (tries_long || (!PLANTED && worked_at_ < slow_until_))]])
+  [[ || worked_at_ < slow_until_)]] [[ || (!PLANTED && worked_at_ < slow_until_))]])
 plant(slow_leader_stays conductor/control/leader_choice.cpp
   [[    const bool too_old = ]] [[    const bool too_old = !PLANTED && ]])
 plant(leader_without_a_head_stays conductor/control/node_liveness.cpp

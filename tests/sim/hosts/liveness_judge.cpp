@@ -119,6 +119,12 @@ Duration time_for_slow_calls(const std::vector<const Host*>& hosts) {
     return sum;
 }
 
+// The same table: with a block timeout, the only working node may have to wait for its long turn.
+Duration time_for_long_turn(const Host& able, const std::vector<const Host*>& hosts) {
+    const auto builders = std::ranges::count_if(hosts, [](const Host* host) { return host->node.builds(); });
+    return able.world.block_timeout > Duration::zero() && able.node.build_time > 5s && builders == 1 ? 90s : 0s;
+}
+
 bool is_overridden(const Host& host) {
     const auto& files = host.data.files;
     return files.contains("override") || files.contains("unstored-blocks") || host.node.overridden();
@@ -241,8 +247,8 @@ void LivenessJudge::sample() {
                       ? std::nullopt
                       : std::optional{std::max(able_since_.value_or(now), world_.transfer_asked_at)};
     slow_calls_ = able == nullptr ? Duration{} : std::max(slow_calls_, time_for_slow_calls(hosts()));
-    if (able != nullptr &&
-        now - *able_since_ > progress_limit + time_to_notice(*able) + able->node.build_time + slow_calls_)
+    if (able != nullptr && now - *able_since_ > progress_limit + time_to_notice(*able) + able->node.build_time +
+                                                    slow_calls_ + time_for_long_turn(*able, hosts()))
         accuse("progress: the chain stands although " + able->id + " could produce");
 
     judge_pace();

@@ -56,6 +56,7 @@ namespace conductor::sim::hosts {
         {"turns_end_after_one_round", "long_outage"},
         {"stuck_standbys_look_like_lost_gossip", "standbys_import_nothing"},
         {"turns_never_grow", "slow_nodes"},
+        {"cut_link_hides_the_long_turn", "slow_nodes"},
         {"slow_blocks_are_forgotten", "slow_nodes"},
         {"slow_leader_stays", "slow_nodes"},
         {"leader_without_a_head_stays", "slow_nodes"},

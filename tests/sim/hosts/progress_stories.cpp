@@ -148,7 +148,19 @@ void slow_nodes(World& world, Twists& twists) {
         require(&sequencer_of(hosts).node != &node, "progress: a node without a head keeps leadership");
         node.restart();
     };
-    twists.draw(1, 1, {all_are_slow, leader_is_slow, leader_has_no_head});
+    const auto only_one_builds_beside_a_cut = [&] {
+        const auto ends = standbys_of(hosts);
+        world.cut(*ends[0], world.one_in(2) ? *ends[1] : sequencer_of(hosts));
+        auto& slow = any_of(hosts).node;
+        for (auto* host : hosts) host->node.stalled = true;
+        world.actors.sleep(world.random.between(2s, 60s));
+        slow.stalled = false;
+        slow.build_time = world.random.between(6s, 15s);
+        require_first_block(world, slow.build_time + 120s, "although one node is only slow");
+        world.heal();
+        for (auto* host : hosts) host->node.stalled = false;
+    };
+    twists.draw(1, 1, {all_are_slow, leader_is_slow, leader_has_no_head, only_one_builds_beside_a_cut});
     for (auto* host : hosts) host->node.build_time = {};
     world.disturb();
     mend(hosts);

@@ -87,6 +87,7 @@ TEST_CASE("a turn that comes too early is passed on, unless an operator has give
           "[control][leader_choice]") {
     using peer_status::Continuation;
     LeaderFixture leader;
+    leader.choice = {leader.now, {}, false};
     leader.situation.term = Term{7};
     leader.watch.give_up(leader.now, Term{4}, Overdue::commit);
     auto& rows = leader.situation.peers.rows;
@@ -100,6 +101,10 @@ TEST_CASE("a turn that comes too early is passed on, unless an operator has give
 
     SECTION("the last leader has not given up") {
         rows[0] = having_given_up(peer_b, 5);
+        for (auto& row : rows) row.asked_at = leader.now - 1ms;
+        CHECK(leader.review().needs_reports);
+        CHECK(leader.choice.verdict().awaits_turn);
+        for (auto& row : rows) row.asked_at = leader.now;
     }
     SECTION("the other member has had a later turn") {
         rows[1].status.gave_up_in = Term{5};
@@ -114,6 +119,7 @@ TEST_CASE("a turn that comes too early is passed on, unless an operator has give
         leader.watch.block_stored(leader.now, BlockNumber{11}, 0, false);
     }
     CHECK_FALSE(passes_on());
+    CHECK_FALSE(leader.choice.verdict().awaits_turn);
 }
 
 TEST_CASE("a hung import does not excuse a successor from its certificate gate", "[control][leader_choice]") {
