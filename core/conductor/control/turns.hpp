@@ -16,6 +16,13 @@ public:
     void note(const peer_status::View& peers) {
         for (const auto& row : peers.rows)
             if (row.status.gave_up_in != Term{}) others_[row.member.id] = row.status.gave_up_in;
+        // A turn that ends in a restart is never reported, so a running sequencer counts as the latest turn.
+        // That happens once, or a member whose stop fails would never be due.
+        auto latest = own_;
+        for (const auto& [id, turn] : others_) latest = std::max(latest, turn);
+        for (const auto& row : peers.rows)
+            if (row.status.active == peer_status::Tristate::yes)
+                others_.try_emplace(row.member.id, latest.next());
     }
 
     /// The term of this member's last turn, or zero.
