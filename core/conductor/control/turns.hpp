@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <map>
+#include <set>
 
 #include "core/conductor/peer_status/table.hpp"
 
@@ -16,13 +17,16 @@ public:
     void note(const peer_status::View& peers) {
         for (const auto& row : peers.rows)
             if (row.status.gave_up_in != Term{}) others_[row.member.id] = row.status.gave_up_in;
-        // A turn that ends in a restart is never reported, so a running sequencer counts as the latest turn.
-        // That happens once, or a member whose stop fails would never be due.
+        // A turn that ends in a restart is never reported, so a start counts as the latest turn. The sequencer
+        // that has built the last block has had none. It counts once, or a member whose stop fails would
+        // never be due.
         auto latest = own_;
         for (const auto& [id, turn] : others_) latest = std::max(latest, turn);
-        for (const auto& row : peers.rows)
-            if (row.status.active == peer_status::Tristate::yes)
+        for (const auto& row : peers.rows) {
+            if (row.status.active == peer_status::Tristate::no) seen_stopped_.insert(row.member.id);
+            if (row.status.active == peer_status::Tristate::yes && seen_stopped_.contains(row.member.id))
                 others_.try_emplace(row.member.id, latest.next());
+        }
     }
 
     /// The term of this member's last turn, or zero.
@@ -36,6 +40,7 @@ public:
 private:
     Term own_;
     std::map<ServerId, Term> others_;
+    std::set<ServerId> seen_stopped_;
 };
 
 }  // namespace conductor::control

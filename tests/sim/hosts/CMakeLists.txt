@@ -102,8 +102,8 @@ foreach(seed IN ITEMS 2002 2244)
   set_tests_properties(sim_hosts_storm_${seed} PROPERTIES LABELS sim)
 endforeach()
 # A dead leader beside slow standbys; a standby that cannot build beside one that fails a gate. A silent port beside
-# op-conductor; a slow successor that lacks a block.
-foreach(seed IN ITEMS 1596 2664 2130 13975 17986 13519)
+# op-conductor; a slow successor that lacks a block; two standbys that cannot build.
+foreach(seed IN ITEMS 1596 2664 2130 13975 17986 13519 18347)
   add_test(NAME sim_hosts_twins_${seed} COMMAND sim_hosts --twins --seed ${seed})
   set_tests_properties(sim_hosts_twins_${seed} PROPERTIES TIMEOUT 900 LABELS sim)
 endforeach()

@@ -75,6 +75,8 @@ TEST_CASE("a member that restarts during a halt keeps its place in the turns", "
     leader.situation.peers.rows = {having_given_up(peer_b, 4), having_given_up(peer_c, 3)};
     if (GENERATE(false, true)) {  // it restarts before the end of its turn
         leader.situation.peers.rows[0] = peer(peer_b);
+        leader.situation.peers.rows[0].status.active = peer_status::Tristate::no;
+        leader.watch.note_turns(leader.situation.peers);
         leader.situation.peers.rows[0].status.active = peer_status::Tristate::yes;
     }
     leader.watch.note_turns(leader.situation.peers);
