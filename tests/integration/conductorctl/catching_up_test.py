@@ -46,6 +46,9 @@ class CatchingUp(HostsTest):
         slow.start()
         self.hosts.await_readiness()
         disk.write_text("hold")
+        # The tolerated lag grows to ten entries while a new chain's block time is still being measured.
+        eventually(lambda: any((member["raftLag"] or 0) > 10
+                               for member in json.loads(leader.ctl("status --output json", None).stdout)["members"]))
         self.problem(leader, "log_behind")
         self.assert_prints(third.ctl("drain", 1), f"the Raft log of {slow.id} lacks")
         self.assert_prints(third.ctl(f"member remove {third.id}", 1), "quorum would be lost")
