@@ -439,7 +439,8 @@ TEST_CASE("a start does not depend on the index", "[storage][index]") {
     CHECK(difference(*must_open(files), model) == "");
 }
 
-TEST_CASE("no corrupt byte of the index prevents a start", "[storage][index]") {
+// Checksums cover the blocks of a table, so all their bytes have the same effect. Its structure is at its end.
+static void corrupt_bytes_of_the_index(std::size_t step_within_blocks) {
     CrashFiles files;
     for (std::uint64_t start = 0; start < 2; ++start)  // each start turns LevelDB's log into a table
         must_append(*must_open(files), 1, 1 + 20 * start, 20 + 20 * start, 3000);
@@ -447,11 +448,21 @@ TEST_CASE("no corrupt byte of the index prevents a start", "[storage][index]") {
     const auto entries = must_open(files)->recovered().entries.size();
     const auto paths = whole.paths("/index/");
     REQUIRE(std::ranges::any_of(paths, [](const auto& path) { return path.ends_with(".ldb"); }));
-    for (const auto& path : paths)
-        for (std::size_t at = 0; at < whole.find(path)->size(); ++at) {
+    for (const auto& path : paths) {
+        const auto size = whole.find(path)->size();
+        for (std::size_t at = 0; at < size; at += at + 512 < size ? step_within_blocks : 1) {
             INFO(path << ", byte " << at);
             files.disk() = whole;
             (*files.disk().find(path))[at] ^= 0xff;
             REQUIRE(must_open(files)->recovered().entries.size() == entries);
         }
+    }
+}
+
+TEST_CASE("no corrupt byte of the index prevents a start", "[storage][index]") {
+    corrupt_bytes_of_the_index(17);
+}
+
+TEST_CASE("no corrupt byte of the index prevents a start, with every byte", "[storage][index][slow]") {
+    corrupt_bytes_of_the_index(1);
 }
