@@ -13,6 +13,10 @@ constexpr Duration distrust_span = std::chrono::minutes{5};
 // Heavy blocks recur, such as the first one of each epoch. Each would cost a round of short turns again.
 constexpr Duration slowness_lasts = std::chrono::minutes{10};
 
+bool long_turn_is_due(std::size_t vain_turns, std::size_t others) {
+    return vain_turns >= std::max<std::size_t>(others, 1);
+}
+
 }  // namespace
 
 void BlockWatch::expect(Instant now, bool blocks) {
@@ -26,13 +30,11 @@ void BlockWatch::expect(Instant now, bool blocks) {
 // Each member times the reigns itself, so the turns need no report. One that ends at once was no turn.
 void BlockWatch::leader_changed(Instant now, bool was_led) {
     const auto reign = now - std::exchange(block_begun_at_, now);
-    if (was_led && reign >= timeout_ * 3 / 4) vain_turns_ = reign >= long_turn_ * 3 / 4 ? 1 : vain_turns_ + 1;
+    // A crash may end a long turn early. Another one right after it would break the bound of the halt.
+    const bool was_long = reign >= long_turn_ * 3 / 4 ||
+                          (long_turn_is_due(vain_turns_, others_) && reign > turn_ + std::chrono::seconds{1});
+    if (was_led && reign >= timeout_ * 3 / 4) vain_turns_ = was_long ? 1 : vain_turns_ + 1;
     if (now - stored_at_ >= long_turn_) slow_until_ = {};
-}
-
-void BlockWatch::note_turns(const peer_status::View& peers) {
-    turns_.note(peers);
-    members_ = peers.rows.size();
 }
 
 void BlockWatch::begin_anew(Instant now) {
@@ -55,8 +57,8 @@ void BlockWatch::block_stored(Instant now, BlockNumber number, std::uint64_t tim
     block_time_.block_stored(number.value(), timestamp_s);
     const auto took = now - std::exchange(block_begun_at_, now);
     if (vain_turns_ > 0 && took > timeout_ && took <= long_turn_) slow_until_ = now + slowness_lasts;
-    vain_turns_ = own_turns_ = 0;
-    turns_ = {};
+    vain_turns_ = 0;
+    turns_.block_stored();
     stored_ = number;
     lasts_until_ = {};
     begun_anew_ = false;
@@ -67,7 +69,6 @@ void BlockWatch::block_stored(Instant now, BlockNumber number, std::uint64_t tim
 void BlockWatch::give_up(Instant now, Term term, Overdue why) {
     if (why == Overdue::gossip || why == Overdue::gossip_ended) round_.give_up(now, term);
     turns_.give_up(term);
-    own_turns_ = now - worked_at_ >= long_turn_ ? 1 : own_turns_ + 1;
     gave_up_in_ = term;
     distrusted_until_ = now + distrust_span;
     worked_at_ = now;
@@ -100,10 +101,8 @@ Duration BlockWatch::limit(Fitness fitness) const {
     // The end of a turn discards the block in progress, so short turns alone would stop a chain whose nodes are
     // all slow. As many turns are long as is possible if no member is to wait for two of them. The first goes
     // to a node that has not been tried, because op-node stays busy with a discarded block.
-    const bool tries_long = vain_turns_ >= std::max<std::size_t>(others_, 1);
-    // Beside a cut link the members see different reigns, and that count may never choose this one.
-    const bool was_left_out = own_turns_ >= std::max<std::size_t>(members_, 2);
-    if (tries_long || was_left_out || worked_at_ < slow_until_) return long_turn_;
+    const bool tries_long = long_turn_is_due(vain_turns_, others_);
+    if (tries_long || worked_at_ < slow_until_) return long_turn_;
     // The timeout fits a sequencer that is running. After a common fault, the first block may be slow.
     return worked_at_ >= distrusted_until_ ? timeout_ : turn_;
 }

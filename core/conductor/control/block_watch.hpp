@@ -40,11 +40,11 @@ public:
     void set_stall_limit(Duration limit) { stall_limit_ = limit; }
     /// Whether this member should be producing blocks. Its turn runs from the moment that this turns true.
     void expect(Instant now, bool blocks);
-    /// A reign has ended or begun. `was_led`: a leader was known until now.
+    /// A reign has ended or begun. `was_led`: a member has led until now, even if this one has not heard it.
     void leader_changed(Instant now, bool was_led);
     /// So many other members would take a turn.
     void set_others(std::size_t count) { others_ = count; }
-    void note_turns(const peer_status::View& peers);
+    void note_turns(const peer_status::View& peers) { turns_.note(peers); }
     /// The node has taken a posted block or offered a new one.
     void node_worked(Instant now) { worked_at_ = now; }
     /// Unless a block comes, the present turn lasts at least until then.
@@ -103,9 +103,7 @@ private:
     Instant block_begun_at_{};
     Instant slow_until_{};  ///< all turns are long until then
     std::size_t others_{0};
-    std::size_t members_{0};     ///< the others, also those that take no turn
     std::size_t vain_turns_{0};  ///< of any leader, since the last block or from the last long turn on
-    std::size_t own_turns_{0};   ///< the same for this member alone
 };
 
 }  // namespace conductor::control

@@ -46,9 +46,10 @@ void ControlLoop::stepped_down(Term term) {
     end_commit_wait(false);
 }
 
-void ControlLoop::leader_changed(bool known) {
+void ControlLoop::leader_changed(bool known, Term term) {
     // This member may act as leader only after elected().
     role_.leader_known = known;
+    if (!role_.leads) role_.term = std::max(role_.term, term);
     enqueue(role_);
 }
 

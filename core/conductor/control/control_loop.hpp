@@ -49,7 +49,7 @@ public:
     // the transfer that caused it.
     void elected(Term term, bool by_chance = false, bool drained = false);  ///< as in RoleChanged
     void stepped_down(Term term);
-    void leader_changed(bool known);
+    void leader_changed(bool known, Term term = {});
     void head_moved(Head head, std::uint64_t timestamp_s = 0);
     /// A conflicting payload at the head was refused. Not reported with `commit.on-sibling=go`.
     void sibling_refused() { enqueue(SiblingRefused{}); }

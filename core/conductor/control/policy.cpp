@@ -42,7 +42,8 @@ Decision Policy::step(Instant now, const Event& event) {
 // ---- events ------------------------------------------------------------------------------------------------
 
 void Policy::on(const RoleChanged& event) {
-    watch_.leader_changed(now_, s_.hears_leader);
+    // A member beyond a cut link leads unheard, and only the skipped term shows it.
+    watch_.leader_changed(now_, s_.hears_leader || (s_.term != Term{} && event.term > s_.term.next()));
     if (event.leader_known) rate_limit_.election_seen(now_);
     s_.hears_leader = event.leader_known || event.leads;
     s_.leader_known = s_.leader_known || s_.hears_leader;

@@ -38,6 +38,11 @@ bool has_failed(const LeaderFacts& facts, const PeerEntry& row) {
     return std::ranges::count(facts.failed, row.member.id) > 0;
 }
 
+// A member that has restarted no longer reports that.
+bool has_led_in_vain(const LeaderFacts& facts, const Candidate& member) {
+    return !member.rank.trusted || facts.turns.of(*member.row) != Term{};
+}
+
 // A report from before this leader's failure cannot show that the cause has hit that member too. A member
 // without any report waits for those of the others, which may be better.
 bool awaits_report(const LeaderFacts& facts, const Candidate& member) {
@@ -55,7 +60,7 @@ Successors next_in_turn(const LeaderFacts& facts) {
         const auto& rank = member.rank;
         const bool tried_in_vain = !row.known && has_failed(facts, row);
         const auto turn = facts.turns.of(row);
-        const std::tuple key{!tried_in_vain, rank.trusted && turn == Term{}, UINT64_MAX - turn.value(), rank};
+        const std::tuple key{!tried_in_vain, !has_led_in_vain(facts, member), UINT64_MAX - turn.value(), rank};
         return rank.continuation != Continuation::cannot ? std::optional{key} : std::nullopt;
     });
 }
@@ -75,18 +80,19 @@ Successors due_before_leader(const LeaderFacts& facts) {
     });
 }
 
-// If the last leader has given up, it has passed over those members, as beyond a cut link. A second turn here
-// would break the bound of the halt. This leader keeps its place, because it may have been repaired. An
-// operator's transfer is not passed on, because no member has given up for it. Only new reports tell the two
-// apart, and the start waits for them: op-node would stay busy with a discarded block in its own next turn.
+// If the last leader has given up, it has passed over those members, as beyond a cut link. So has an election
+// after its crash. A second turn here would break the bound of the halt. This leader keeps its place, because
+// it may have been repaired. An operator's transfer is not passed on, because no member has given up for it.
+// Only new reports tell the two apart, and the start waits for them: op-node would stay busy with a discarded
+// block in its own next turn.
 std::optional<Verdict> out_of_turn(const LeaderFacts& facts) {
-    if (facts.term == Term{} || facts.won_at) return std::nullopt;
+    if (facts.term == Term{}) return std::nullopt;
     auto due = due_before_leader(facts);
     if (due.empty()) return std::nullopt;
     const auto has_just_given_up = [&](const PeerEntry& row) {
         return row.status.gave_up_in != Term{} && row.status.gave_up_in.next() == facts.term;
     };
-    if (std::ranges::any_of(facts.peers.rows, has_just_given_up))
+    if (facts.won_at || std::ranges::any_of(facts.peers.rows, has_just_given_up))
         return Verdict{Motive::out_of_turn, std::move(due)};
     const auto outdated = [&](const PeerEntry& row) { return row.known && row.asked_at < facts.elected_at; };
     return std::ranges::any_of(facts.peers.rows, outdated) ? std::optional{Verdict{.awaits_turn = true}}
@@ -199,7 +205,7 @@ bool outranks(const LeaderFacts& facts, const Candidate& member) {
         if (facts.lacks_builder && member.row->status.health == peer_status::Health::degraded) return false;
         // A member that has led in vain must not take away the turn of the only node that may build. Nor may it
         // come back after each block of that node.
-        if (!rank.trusted && !(facts.has_produced && member.rested)) return false;
+        if (has_led_in_vain(facts, member) && !(facts.has_produced && member.rested)) return false;
     }
     const bool works = facts.own.continuation == Continuation::ready || facts.has_produced;
     if (works && !facts.own.passes && awaits_report(facts, member)) return false;
@@ -274,12 +280,13 @@ Successors followers_of_l1(const peer_status::View& peers, const Head& replicate
 }
 
 std::size_t members_with_turns(const peer_status::View& peers) {
-    // A relay may return leadership on an outdated report, so it counts beside the member behind it.
+    // A relay may return leadership on an outdated report, so it counts beside the member behind it. But none
+    // counts twice: if the members disagreed on this number, one of them would get every long turn.
     const std::size_t by_relay = relays(peers).empty() ? 0 : 2;
-    return by_relay +
-           static_cast<std::size_t>(std::ranges::count_if(candidates(peers), [](const Candidate& member) {
-               return member.bar == Bar::none && member.rank.continuation != Continuation::cannot;
-           }));
+    const auto in_reach = std::ranges::count_if(candidates(peers), [](const Candidate& member) {
+        return member.bar == Bar::none && member.rank.continuation != Continuation::cannot;
+    });
+    return std::min(by_relay + static_cast<std::size_t>(in_reach), peers.rows.size());
 }
 
 std::vector<ServerId> known_successors(const peer_status::View& peers) {

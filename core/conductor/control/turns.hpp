@@ -14,18 +14,19 @@ namespace conductor::control {
 class Turns {
 public:
     void give_up(Term term) { own_ = term; }
+    void block_stored() {
+        own_ = {};
+        others_.clear();
+    }
     void note(const peer_status::View& peers) {
-        for (const auto& row : peers.rows)
-            if (row.status.gave_up_in != Term{}) others_[row.member.id] = row.status.gave_up_in;
-        // A turn that ends in a restart is never reported, so a start counts as the latest turn. The sequencer
-        // that has built the last block has had none. It counts once, or a member whose stop fails would
-        // never be due.
         auto latest = own_;
-        for (const auto& [id, turn] : others_) latest = std::max(latest, turn);
+        for (const auto& row : peers.rows) latest = std::max(latest, others_[row.member.id] = of(row));
+        // A turn that ends in a restart is never reported, so a start counts as the latest turn. A sequencer
+        // that merely goes on running does not: it may have built the last block, or its stop may fail.
         for (const auto& row : peers.rows) {
-            if (row.status.active == peer_status::Tristate::no) seen_stopped_.insert(row.member.id);
-            if (row.status.active == peer_status::Tristate::yes && seen_stopped_.contains(row.member.id))
-                others_.try_emplace(row.member.id, latest.next());
+            if (row.status.active == peer_status::Tristate::no) stopped_.insert(row.member.id);
+            if (row.status.active == peer_status::Tristate::yes && stopped_.erase(row.member.id) > 0)
+                others_[row.member.id] = latest.next();
         }
     }
 
@@ -40,7 +41,7 @@ public:
 private:
     Term own_;
     std::map<ServerId, Term> others_;
-    std::set<ServerId> seen_stopped_;
+    std::set<ServerId> stopped_;  ///< by the last report that told
 };
 
 }  // namespace conductor::control

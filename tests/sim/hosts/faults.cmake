@@ -148,7 +148,9 @@ plant(missing_builders_move_leadership conductor/control/succession.cpp
   [[ return now >= since + rules_.settle;]] [[ return PLANTED || now >= since + rules_.settle;]])
 plant(no_member_relays_leadership conductor/control/succession.cpp
   [[    if (successors.empty()) successors = relays]] [[    if (!PLANTED && successors.empty()) successors = relays]])
-plant(cut_link_hides_the_long_turn conductor/control/block_watch.cpp [[ was_left_out = ]] [[ was_left_out = !PLANTED && ]])
+plant(cut_link_hides_the_long_turn conductor/control/succession.cpp
+  [[    return std::min(by_relay +]] [[    if (PLANTED) return by_relay + static_cast<std::size_t>(in_reach);
+    return std::min(by_relay +]])
 plant(turns_end_after_one_round conductor/control/succession.cpp
   [[        const bool tried_in_vain]] [[        if (PLANTED && !rank.trusted) return std::optional<std::tuple<bool, bool, std::uint64_t, peer_status::Rank>>{};
         const bool tried_in_vain]])

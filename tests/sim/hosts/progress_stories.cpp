@@ -107,16 +107,35 @@ void standbys_import_nothing(World& world, Twists& /*twists*/) {
     mend(hosts);
 }
 
-// No node builds, as without L1. Afterwards only one does, which may fail its health check.
+// No node builds, as without L1. Afterwards only one does, which may fail its health check. Meanwhile a link
+// may be cut, and another member's conductor may crash.
 void long_outage(World& world, Twists& /*twists*/) {
-    choose_block_timeout(world);
+    const bool has_timeout = !world.one_in(3);
+    if (has_timeout) choose_block_timeout(world);
     const auto hosts = found_cluster(world, NodeKind::op_node);
+    auto ends = hosts;
+    auto* middle = world.one_in(2) ? &any_of(hosts) : nullptr;
+    std::erase(ends, middle);
+    if (middle != nullptr) world.cut(*ends[0], *ends[1]);
     for (auto* host : hosts) host->node.stalled = true;
-    world.actors.sleep(world.one_in(10) ? Duration{10min} : world.random.between(10s, 90s));
-    auto& node = any_of(hosts).node;
-    node.stalled = false;
-    node.unhealthy = world.one_in(4);
-    require_first_block(world, 30s, "although one node has recovered");
+    world.actors.sleep(world.one_in(10) ? Duration{10min} : world.random.between(10s, 150s));
+    auto& repaired = any_of(hosts);
+    repaired.node.stalled = false;
+    repaired.node.unhealthy = world.one_in(4);
+    const auto repaired_at = world.schedule.now();
+    const Duration bound = has_timeout ? 30s : 48s;
+    auto due = repaired_at + bound + block_time;
+    if (auto& crashed = any_of(hosts); &crashed != &repaired && world.one_in(2)) {
+        world.actors.sleep(world.random.between(0s, bound));
+        if (world.chains.front().published_at() > repaired_at) return mend(hosts);
+        crashed.kill();
+        world.actors.sleep(world.random.between(100ms, 5s));
+        crashed.start();
+        // Without the member in the middle, no majority is connected. Otherwise the crash costs an election.
+        due = &crashed == middle ? world.schedule.now() + bound + block_time + 3s : due + 3s;
+    }
+    if (world.chains.front().published_at() <= repaired_at)
+        require_first_block(world, due - world.schedule.now(), "although one node has recovered");
     mend(hosts);
 }
 

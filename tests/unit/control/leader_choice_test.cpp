@@ -112,6 +112,15 @@ TEST_CASE("a turn that comes too early is passed on, unless an operator has give
         CHECK(leader.choice.verdict().awaits_turn);
         for (auto& row : rows) row.asked_at = leader.now;
     }
+    SECTION("the other member has restarted during a later turn") {
+        for (const auto active :
+             {peer_status::Tristate::no, peer_status::Tristate::yes, peer_status::Tristate::no}) {
+            rows[1].status.active = active;
+            rows[1].status.gave_up_in = Term{3};
+            leader.watch.note_turns(leader.situation.peers);
+        }
+        rows[1].status.gave_up_in = {};
+    }
     SECTION("the other member has had a later turn") {
         rows[1].status.gave_up_in = Term{5};
     }
