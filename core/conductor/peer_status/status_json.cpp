@@ -14,8 +14,8 @@ namespace {
 
 constexpr std::string_view conductord_protocol{"conductord"};
 constexpr std::string_view go_protocol{"op-conductor"};
-// A larger value makes no sense and could overflow a Duration.
-constexpr std::uint64_t longest_span_ms = std::uint64_t{1} << 32U;
+// That is 34 years. A larger value makes no sense and could overflow a Duration.
+constexpr std::uint64_t longest_span_ms = std::uint64_t{1} << 40U;
 
 /// When a key is written, and what its reader does with a value of another type.
 enum class Key : std::uint8_t {

@@ -48,7 +48,7 @@ enum class Continuation : std::uint8_t {
 enum class Protocol : std::uint8_t { unknown, go, conductord };
 
 /// The age that a member reports for what has never happened, where no age would mean that it cannot tell.
-/// It is also the greatest age that a member reports, because a reader ignores one of more than 49 days.
+/// It is also the greatest age that a member reports, because 0.14 ignores one of more than 49 days.
 inline constexpr Duration long_ago = std::chrono::days{30};
 
 /// Identifies a block.

@@ -56,7 +56,7 @@ TEST_CASE("a member that was never asked is unknown, and the first poll has not 
 TEST_CASE("a silent member has a certificate gate if its last report had one", "[peers]") {
     auto table = three();
     auto status = well(b);
-    status.certificates_passed = GENERATE(Duration{1s}, long_ago);
+    status.certificates_passed = GENERATE(Duration{1s}, long_ago, Duration{std::chrono::days{365}});
     (void)table.answered(start, b, read_status(status_json(status)).value());
     (void)table.answered(start, c, well(c));
     CHECK(table.view(start + 1min).find(b)->has_certificate_gate);
