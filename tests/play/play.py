@@ -349,6 +349,17 @@ def end(*_: object) -> None:
     raise KeyboardInterrupt
 
 
+@contextlib.contextmanager
+def noticing_signals() -> Iterator[None]:
+    """A signal that comes just before the wait for input, or to another thread, is handled only when that wait is interrupted."""
+    signal.signal(signal.SIGALRM, lambda *_: None)
+    signal.setitimer(signal.ITIMER_REAL, 1, 1)
+    try:
+        yield
+    finally:
+        signal.setitimer(signal.ITIMER_REAL, 0)
+
+
 def main() -> int:
     parser = argparse.ArgumentParser(prog="./dev play", description=__doc__)
     parser.add_argument("--port", type=int, default=8547, help="of RPC and the status page; Raft takes the next one. 0: any free ports and addresses")
@@ -382,7 +393,7 @@ def main() -> int:
         print(f"Three conductors run, and {hosts.leader().id} produces a block each second.\n"
               f"Status page: {hosts[3].url}/status (of seq-3; the others are at .1 and .2)\n"
               f"Folder:      {hosts.folder} (in another terminal, source its file env)\n\nTry:\n{HELP}")
-        with keeping_edits(hosts), contextlib.suppress(KeyboardInterrupt):
+        with keeping_edits(hosts), contextlib.suppress(KeyboardInterrupt), noticing_signals():
             prompt.cmdloop()
     print()
     return 0

@@ -165,6 +165,13 @@ class Playground(unittest.TestCase):
         self.type("await conductorctl plugin list | grep 'l1-age-go .* healthy'", "org.example.l1-age-go … healthy")
         self.interrupt()
 
+    def test_ctrl_c_that_does_not_interrupt_the_wait_for_input_is_not_lost(self):
+        self.start()
+        self.assertRaises(subprocess.TimeoutExpired, self.process.wait, 0.5)
+        _, chat_thread, *_ = Path(f"/proc/{self.process.pid}/task").iterdir()
+        os.kill(int(chat_thread.name), signal.SIGINT)  # Linux prefers the thread that is named
+        self.assertEqual(self.process.wait(30), 0)
+
     def test_a_taken_port_is_named(self):
         with contextlib.closing(socket.create_server(("127.0.0.1", 0))) as other:
             port = other.getsockname()[1]
