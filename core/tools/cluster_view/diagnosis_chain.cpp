@@ -118,8 +118,7 @@ Advice advice_for_start(const Diagnosis& d) {
     const auto blocker = report.start.blocker.value_or(StartBlocker{});
     if (auto advice = advice_for_wait(d)) return *advice;
     // Each call of a start has its time limit. A restart or a transfer would only begin a slow start anew.
-    if (report.starts_sequencer && !report.start.blocker && report.head && !d.cluster.forked(leader))
-        return {Action::wait};
+    if (report.starts_sequencer && !report.start.blocker && !d.cluster.forked(leader)) return {Action::wait};
     if (node_is_silent(leader)) return move_on(d, any_member).value_or(advice_for_health(leader));
     if (blocker.reason == fork || (d.cluster.forked(leader) && blocker.reason != peer_silent))
         return advice_for_fork(d);

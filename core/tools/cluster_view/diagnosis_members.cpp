@@ -237,9 +237,9 @@ void check_node(Diagnosis& d, const Member& member, const Report& report) {
                                                "check with a client certificate, because all may have expired."
                                              : ""),
               advice_for_health(member), gates);
-    // The health check waits longer for a node that hangs.
+    // The health check waits longer for a node that hangs. A start that is under way has its own time limits.
     else if (report.not_ready.text.empty() && !d.has(Code::no_sequencer, id) &&
-             !d.has(Code::leader_paused, id) && node_hangs(member))
+             !d.has(Code::leader_paused, id) && node_hangs(member) && !report.starts_sequencer)
         d.add(Severity::warning, Code::node_silent, &member, "The node of " + id + " does not respond.",
               {Action::restart_node, {id}, {}, "If that does not help, check its execution client."}, gates);
     else if (const auto pending = pending_gate(member); pending && report.not_ready.text.empty())

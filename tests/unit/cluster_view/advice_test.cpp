@@ -113,6 +113,7 @@ TEST_CASE_METHOD(Three, "a slow start is left alone while no call has failed", "
     a.health = b.health = c.health = Health::stalled;
     a.head_age_ms = a.stored_head_age_ms = 20'000;
     CHECK(first().advice.action != Action::wait);
+    if (GENERATE(false, true)) a.head.reset();  // so slow that its last head has expired
     a.starts_sequencer = true;
     CHECK(first().code == Code::no_sequencer);
     CHECK(first().advice.action == Action::wait);
