@@ -296,6 +296,15 @@ TEST_CASE("a leader whose node builds without answering has not stopped the chai
     CHECK(chain_state(cluster, diagnose(cluster)) == ChainState::running);
 }
 
+TEST_CASE("a node is not called silent during its start", "[cluster_view]") {
+    auto cluster = healthy_cluster();
+    auto& a = *cluster.members[0].report;
+    a.sequencing.reset();
+    a.stored_head_age_ms = 100;
+    a.starts_sequencer = true;
+    CHECK(codes(cluster).empty());
+}
+
 TEST_CASE("a transfer is planned unless a fault has caused it", "[cluster_view]") {
     auto cluster = healthy_cluster();
     auto& transfer =
