@@ -31,10 +31,23 @@ void BlockWatch::expect(Instant now, bool blocks) {
 void BlockWatch::leader_changed(Instant now, bool was_led) {
     const auto reign = now - std::exchange(block_begun_at_, now);
     // A crash may end a long turn early. Another one right after it would break the bound of the halt.
-    const bool was_long = reign >= long_turn_ * 3 / 4 ||
-                          (long_turn_is_due(vain_turns_, others_) && reign > turn_ + std::chrono::seconds{1});
+    const bool was_long =
+        reign >= long_turn_ * 3 / 4 || (long_turn_is_due(vain_turns_, std::max(others_, others_before_)) &&
+                                        reign > turn_ + std::chrono::seconds{1});
     if (was_led && reign >= timeout_ * 3 / 4) vain_turns_ = was_long ? 1 : vain_turns_ + 1;
+    if (was_led) turns_.reign_ended(reign);
     if (now - stored_at_ >= long_turn_) slow_until_ = {};
+}
+
+// A turn that ends with the loss of the quorum counts too, or the next election could repeat it. One that
+// may be repeated must not count as a turn in vain, or its repetition would be a long one.
+void BlockWatch::term_ended(Instant now, Term term) {
+    if (expected_since_ && now >= worked_at_ + Turns::shortest)
+        turns_.own_turn_ended(term);
+    else if (expected_since_ && gave_up_in_ != term)
+        block_begun_at_ = now;
+    others_before_ = others_;
+    expect(now, false);
 }
 
 void BlockWatch::begin_anew(Instant now) {
@@ -58,7 +71,8 @@ void BlockWatch::block_stored(Instant now, BlockNumber number, std::uint64_t tim
     const auto took = now - std::exchange(block_begun_at_, now);
     if (vain_turns_ > 0 && took > timeout_ && took <= long_turn_) slow_until_ = now + slowness_lasts;
     vain_turns_ = 0;
-    turns_.block_stored();
+    others_before_ = 0;
+    turns_.block_stored(own);
     stored_ = number;
     lasts_until_ = {};
     begun_anew_ = false;
@@ -68,7 +82,7 @@ void BlockWatch::block_stored(Instant now, BlockNumber number, std::uint64_t tim
 
 void BlockWatch::give_up(Instant now, Term term, Overdue why) {
     if (why == Overdue::gossip || why == Overdue::gossip_ended) round_.give_up(now, term);
-    turns_.give_up(term);
+    turns_.own_turn_ended(term);
     gave_up_in_ = term;
     distrusted_until_ = now + distrust_span;
     worked_at_ = now;
@@ -101,7 +115,7 @@ Duration BlockWatch::limit(Fitness fitness) const {
     // The end of a turn discards the block in progress, so short turns alone would stop a chain whose nodes are
     // all slow. As many turns are long as is possible if no member is to wait for two of them. The first goes
     // to a node that has not been tried, because op-node stays busy with a discarded block.
-    const bool tries_long = long_turn_is_due(vain_turns_, others_);
+    const bool tries_long = long_turn_is_due(vain_turns_, std::max(others_, others_before_));
     if (tries_long || worked_at_ < slow_until_) return long_turn_;
     // The timeout fits a sequencer that is running. After a common fault, the first block may be slow.
     return worked_at_ >= distrusted_until_ ? timeout_ : turn_;

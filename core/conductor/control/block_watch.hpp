@@ -45,6 +45,10 @@ public:
     /// So many other members would take a turn.
     void set_others(std::size_t count) { others_ = count; }
     void note_turns(const peer_status::View& peers) { turns_.note(peers); }
+    void recall_turn(const ServerId& self, const peer_status::View& peers) { turns_.recall(self, peers); }
+    void pass_turn_on(const peer_status::PeerEntry& row) { turns_.passed_on_to(row); }
+    /// This member has stopped leading `term`. Call it before leader_changed().
+    void term_ended(Instant now, Term term);
     /// The node has taken a posted block or offered a new one.
     void node_worked(Instant now) { worked_at_ = now; }
     /// Unless a block comes, the present turn lasts at least until then.
@@ -103,6 +107,9 @@ private:
     Instant block_begun_at_{};
     Instant slow_until_{};  ///< all turns are long until then
     std::size_t others_{0};
+    /// At the end of its last term since the last block. If a member's failure made this turn long at once, a
+    /// repaired node could have to wait for two long turns.
+    std::size_t others_before_{0};
     std::size_t vain_turns_{0};  ///< of any leader, since the last block or from the last long turn on
 };
 

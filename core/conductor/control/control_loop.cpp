@@ -34,9 +34,14 @@ ControlLoop::~ControlLoop() {
 
 // ---- events -------------------------------------------------------------------------------------------------
 
-void ControlLoop::elected(Term term, bool by_chance, bool drained) {
+void ControlLoop::elected(Term term, bool by_chance, bool drained, BlockNumber logged) {
     leaves_office_.store(false);
-    role_ = {.leads = true, .term = term, .leader_known = true, .by_chance = by_chance, .drained = drained};
+    role_ = {.leads = true,
+             .term = term,
+             .leader_known = true,
+             .by_chance = by_chance,
+             .drained = drained,
+             .logged = logged};
     enqueue(role_);
 }
 

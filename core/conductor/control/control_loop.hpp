@@ -47,7 +47,8 @@ public:
 
     // Events from Raft. Report them in Raft's order, so that a loss of leadership arrives before the result of
     // the transfer that caused it.
-    void elected(Term term, bool by_chance = false, bool drained = false);  ///< as in RoleChanged
+    void elected(Term term, bool by_chance = false, bool drained = false,
+                 BlockNumber logged = {});  ///< as in RoleChanged
     void stepped_down(Term term);
     void leader_changed(bool known, Term term = {});
     void head_moved(Head head, std::uint64_t timestamp_s = 0);

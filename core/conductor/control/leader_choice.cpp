@@ -86,8 +86,8 @@ LeaderChoice::Review LeaderChoice::review(const LeaderInputs& in, std::vector<Se
     verdict_ = {};
     if (overdue != Overdue::nothing || may_be_outranked(in, own)) {
         // A turn that is well under way is finished, or it would cost the halt its time twice.
-        const bool may_pass_on =
-            in.settings.added.chooses_target && expects_blocks(in) && !health_has_settled(in);
+        const bool may_pass_on = in.settings.added.chooses_target && expects_blocks(in) &&
+                                 !health_has_settled(in) && !has_produced();
         const LeaderFacts facts{.peers = s.peers,
                                 .own = own,
                                 .overdue = overdue,

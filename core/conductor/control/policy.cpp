@@ -43,18 +43,20 @@ Decision Policy::step(Instant now, const Event& event) {
 
 void Policy::on(const RoleChanged& event) {
     // A member beyond a cut link leads unheard, and only the skipped term shows it.
-    watch_.leader_changed(now_, s_.hears_leader || (s_.term != Term{} && event.term > s_.term.next()));
+    const bool was_led = s_.hears_leader || (s_.term != Term{} && event.term > s_.term.next());
     if (event.leader_known) rate_limit_.election_seen(now_);
     s_.hears_leader = event.leader_known || event.leads;
     s_.leader_known = s_.leader_known || s_.hears_leader;
     // A new term means that this member stepped down and was elected again between two events.
-    const bool new_term = std::exchange(s_.term, event.term) != event.term;
-    if (term_ && (!event.leads || new_term)) end_term();
+    const auto last_term = std::exchange(s_.term, event.term);
+    if (term_ && (!event.leads || last_term != event.term)) end_term(last_term);
+    watch_.leader_changed(now_, was_led);
     if (term_ || !event.leads) return;
     s_.leads = true;
     term_ = {{now_, settings_.succession, event.by_chance},
              IdleLeader{s_.is_idle(), event.by_chance || event.drained ? std::nullopt : std::optional{now_}},
-             SequencerStart{settings_.start}};
+             SequencerStart{settings_.start},
+             event.logged};
     log(role_line(settings_.self, true, s_.term));
     retries_.reset();
     rate_limit_.term_began(now_, s_.health);
@@ -62,13 +64,13 @@ void Policy::on(const RoleChanged& event) {
     if (runs<Feeding>()) abort_action();
 }
 
-void Policy::end_term() {
+void Policy::end_term(Term ended) {
     auto* transfer = std::get_if<Transferring>(&action_);
     if (settles() || (transfer && transfer->run.transfer_begun())) rate_limit_.term_ended_by_transfer(now_);
     s_.leads = s_.sibling = false;
     term_.reset();
     log(role_line(settings_.self, false, s_.term));
-    watch_.expect(now_, false);
+    watch_.term_ended(now_, ended);
     retries_.reset();
     if (runs<Starting>() || runs<Consulting>()) abort_action();
     if (!transfer) return;
@@ -103,6 +105,7 @@ void Policy::on(const PeersSeen& event) {
     const bool changed = !std::ranges::equal(s_.peers.rows, event.view.rows, same);
     s_.peers = event.view;
     watch_.note_turns(s_.peers);
+    if (!term_) watch_.recall_turn(settings_.self, s_.peers);
     s_.peers.expire(now_);
     if (s_.contacts) mark_contacts(s_.peers, *s_.contacts);
     if (const auto failure = start_refusal(); changed && failure && failure->hold) retries_.end_wait();
@@ -134,7 +137,10 @@ void Policy::on(const HeadMoved& event) {
     if (start_refusal()) retries_.reset();
     term_ ? term_->starts.head_moved() : failed_targets_.other_leader_produced();
     if (s_.is_idle()) rate_limit_.successor_works();
-    const bool goes_on = is_active_leader && runs<NoAction>() && !settles();
+    // A member that restarts beside its running sequencer applies its log only after its election.
+    const bool inherited = term_ && event.head.number <= term_->inherited;
+    if (term_ && (reset || event.head.number >= term_->inherited)) term_->inherited = {};
+    const bool goes_on = is_active_leader && runs<NoAction>() && !settles() && !inherited;
     watch_.block_stored(now_, event.head.number, event.timestamp_s, goes_on);
     // The first block can come before the answer to the start.
     if (goes_on || calls_.has<StartSequencer>()) term_->choice.block_produced(now_, event.timestamp_s);
@@ -266,14 +272,15 @@ void Policy::on(const StopRequest&) {
     if (!ends_stop) abort_action();
     answer_resumes(stopping_error);
     const auto successors = best_members(s_.peers, peer_status::Continuation::ready);
-    const bool has_work =
-        term_ ? !successors.empty() : next_action(now_, s_, settings_.rules).action == LoopAction::stop;
+    const bool hands_over = term_ && !leaves_choice_to_election(leader_inputs(), term_->choice, successors);
+    const bool stop = s_.sequencer.active() != Active::no;
+    const bool has_work = term_ ? !successors.empty() && (hands_over || stop)
+                                : next_action(now_, s_, settings_.rules).action == LoopAction::stop;
     shutdown_.finished = !ends_stop && !(acts && has_work);
     if (!shutdown_.finished) shutdown_.deadline = now_ + settings_.shutdown_limit;
     if (shutdown_.finished || ends_stop) return;
     chosen_.began_in = s_.loop_state();
-    if (!term_) return begin_stop(LoopAction::stop);
-    const bool stop = s_.sequencer.active() != Active::no;
+    if (!hands_over) return begin_stop(LoopAction::stop);
     begin_transfer({Cause::shutdown, stop, successors, {}, true, commit_wait().has_value()}, stop_wait(s_));
 }
 
@@ -379,27 +386,6 @@ void Policy::expire() {
     if (waiting_.transfers.empty() || (stop_in_flight() && !s_.stuck())) return;
     if (term_) term_->settle_until = now_ + settings_.settle_limit;
     for (const auto request : std::exchange(waiting_.transfers, {})) reply(request);
-}
-
-std::optional<Instant> Policy::next_deadline() const {
-    if (shutdown_.finished) return std::nullopt;
-    std::optional<Instant> next = shutdown_.deadline;
-    const auto consider = [&](const std::optional<Instant>& when) {
-        if (when && (!next || *when < *next)) next = when;
-    };
-    for (const auto target : {CallTarget::node, CallTarget::raft}) consider(calls_.deadline(target));
-    if (const auto* start = std::get_if<Starting>(&action_)) consider(start->wait_until);
-    if (const auto* transfer = std::get_if<Transferring>(&action_)) consider(transfer->run.next_deadline());
-    for (const auto& row : s_.peers.rows) consider(row.expires);
-    if (s_.stopping && runs<NoAction>()) consider(retries_.next_try());
-    if (!s_.stopping) consider(recheck_at_);
-    if (s_.is_idle() || s_.stopping) return next;
-    consider(settles() ? term_->settle_until : retries_.next_try());
-    if (const auto due = feed_.deadline(); due > now_) consider(due);
-    if (!term_) return next;
-    if (const auto due = watch_.deadline(term_->choice.fitness(leader_inputs())); due > now_) consider(due);
-    if (const auto due = term_->choice.liveness(leader_inputs()).dead_at(); due > now_) consider(due);
-    return next;
 }
 
 // ---- the choice of the next action --------------------------------------------------------------------------
@@ -614,8 +600,11 @@ void Policy::carry_out(HandOverStep step) {
     for (const auto& id : step.failed) failed_targets_.failed(now_, id);
     if (step.node) issue(std::move(*step.node));
     if (!step.raft) return;
-    if (const auto* call = std::get_if<TransferLeadership>(&*step.raft))
+    if (const auto* call = std::get_if<TransferLeadership>(&*step.raft)) {
         failed_targets_.transfer_sent(call->target);
+        const auto* row = s_.peers.find(call->target);
+        if (row && term_ && term_->choice.verdict().motive == Motive::out_of_turn) watch_.pass_turn_on(*row);
+    }
     issue(std::move(*step.raft));
 }
 

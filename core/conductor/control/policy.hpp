@@ -35,6 +35,7 @@ struct RoleChanged {
     bool leader_known{false};  ///< this member or another is known to lead now
     bool by_chance{false};     ///< it has won an election that no leader has asked for
     bool drained{false};       ///< an operator is about to stop it
+    BlockNumber logged{};      ///< the newest block of its log, which it may not have applied yet
 };
 /// The health status after a round of checks, changed or not. It also makes the policy ask whether the node
 /// sequences.
@@ -187,6 +188,7 @@ private:
         LeaderChoice choice;
         IdleLeader idle;
         SequencerStart start;
+        BlockNumber inherited{};  ///< up to this block, the head moves by the work of earlier leaders
         StartRecord starts{};
         std::optional<Instant> settle_until{};  ///< no action begins until then, because a transfer may succeed
         bool warned_two_active{false};
@@ -231,7 +233,7 @@ private:
     void on(const TransferRequest& event);
     void on(const StopRequest&);
     void on(const Answered& event);
-    void end_term();
+    void end_term(Term ended);
     void deliver(const Task& task, const Answer& answer);
     void query_answered(const Answer& answer);
     void expire();

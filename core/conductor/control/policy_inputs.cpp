@@ -12,7 +12,29 @@ void Policy::fill(Instant now, peer_status::Status& status) const {
     status.gave_up_in = watch_.gave_up_in(now);
     status.gave_up = status.gave_up_in != Term{};
     status.gossip_lost_in = watch_.gossip_lost_in();
+    status.turns = watch_.turns().report(settings_.self);
     report_rank({now, settings_, s_, at_head_}, feed_, status);
+}
+
+std::optional<Instant> Policy::next_deadline() const {
+    if (shutdown_.finished) return std::nullopt;
+    std::optional<Instant> next = shutdown_.deadline;
+    const auto consider = [&](const std::optional<Instant>& when) {
+        if (when && (!next || *when < *next)) next = when;
+    };
+    for (const auto target : {CallTarget::node, CallTarget::raft}) consider(calls_.deadline(target));
+    if (const auto* start = std::get_if<Starting>(&action_)) consider(start->wait_until);
+    if (const auto* transfer = std::get_if<Transferring>(&action_)) consider(transfer->run.next_deadline());
+    for (const auto& row : s_.peers.rows) consider(row.expires);
+    if (s_.stopping && runs<NoAction>()) consider(retries_.next_try());
+    if (!s_.stopping) consider(recheck_at_);
+    if (s_.is_idle() || s_.stopping) return next;
+    consider(settles() ? term_->settle_until : retries_.next_try());
+    if (const auto due = feed_.deadline(); due > now_) consider(due);
+    if (!term_) return next;
+    if (const auto due = watch_.deadline(term_->choice.fitness(leader_inputs())); due > now_) consider(due);
+    if (const auto due = term_->choice.liveness(leader_inputs()).dead_at(); due > now_) consider(due);
+    return next;
 }
 
 // The order is that of advance().

@@ -65,26 +65,43 @@ Successors next_in_turn(const LeaderFacts& facts) {
     });
 }
 
+bool is_out_of_reach(const peer_status::View& peers, const ServerId& id) {
+    const auto* row = peers.find(id);
+    return row != nullptr && row->in_raft == Tristate::no;
+}
+
+// The earliest turn of that member, and of those that only it can reach. Whoever has handed leadership to this
+// leader has weighed the latter already. A member that reports no turns would not pass one on.
+Term earliest_turn_through(const LeaderFacts& facts, const PeerEntry& row) {
+    auto earliest = facts.turns.of(row);
+    const auto& told = row.status.turns;
+    if (!facts.won_at || told.empty()) return earliest;
+    for (const auto& id : row.status.successors)
+        if (is_out_of_reach(facts.peers, id))
+            earliest = std::min(earliest, told.contains(id) ? told.at(id) : Term{});
+    return earliest;
+}
+
 // The members whose last turn is longer ago than this leader's.
 Successors due_before_leader(const LeaderFacts& facts) {
     return grouped(facts.peers, [&](const Candidate& member) {
         const auto& row = *member.row;
-        const auto turn = facts.turns.of(row);
+        const auto turn = earliest_turn_through(facts, row);
         // A member that does not report its node does not report its turns either. One whose sequencer runs
         // has just had its turn.
         const auto told = row.status.continuation;
         const bool due = turn < facts.turns.own() && row.status.active != Tristate::yes &&
                          (told == Continuation::ready || told == Continuation::behind);
         const std::tuple key{UINT64_MAX - turn.value(), member.rank};
-        return due && !has_failed(facts, row) ? std::optional{key} : std::nullopt;
+        return due && !facts.turns.was_offered_in_vain(row) ? std::optional{key} : std::nullopt;
     });
 }
 
 // If the last leader has given up, it has passed over those members, as beyond a cut link. So has an election
-// after its crash. A second turn here would break the bound of the halt. This leader keeps its place, because
-// it may have been repaired. An operator's transfer is not passed on, because no member has given up for it.
-// Only new reports tell the two apart, and the start waits for them: op-node would stay busy with a discarded
-// block in its own next turn.
+// after its crash, and a leader that has passed its own turn on. A second turn here would break the bound of
+// the halt. This leader keeps its place, because it may have been repaired. An operator's transfer is not
+// passed on, because no member has given up for it. Only new reports tell the two apart, and the start waits
+// for them: op-node would stay busy with a discarded block in its own next turn.
 std::optional<Verdict> out_of_turn(const LeaderFacts& facts) {
     if (facts.term == Term{}) return std::nullopt;
     auto due = due_before_leader(facts);
@@ -92,7 +109,8 @@ std::optional<Verdict> out_of_turn(const LeaderFacts& facts) {
     const auto has_just_given_up = [&](const PeerEntry& row) {
         return row.status.gave_up_in != Term{} && row.status.gave_up_in.next() == facts.term;
     };
-    if (facts.won_at || std::ranges::any_of(facts.peers.rows, has_just_given_up))
+    if (facts.won_at || !facts.turns.last_reign_was_turn() ||
+        std::ranges::any_of(facts.peers.rows, has_just_given_up))
         return Verdict{Motive::out_of_turn, std::move(due)};
     const auto outdated = [&](const PeerEntry& row) { return row.known && row.asked_at < facts.elected_at; };
     return std::ranges::any_of(facts.peers.rows, outdated) ? std::optional{Verdict{.awaits_turn = true}}
@@ -102,10 +120,7 @@ std::optional<Verdict> out_of_turn(const LeaderFacts& facts) {
 // A sequencer that this leader cannot reach may still reach a member that cannot produce, such as a witness.
 // That one passes leadership on.
 Successors relays(const peer_status::View& peers) {
-    const auto out_of_reach = [&](const ServerId& id) {
-        const auto* row = peers.find(id);
-        return row != nullptr && row->in_raft == Tristate::no;
-    };
+    const auto out_of_reach = [&](const ServerId& id) { return is_out_of_reach(peers, id); };
     std::vector<ServerId> ids;
     for (const auto& row : peers.rows)
         if ((row.member.voter || row.witness) && row.in_raft == Tristate::yes &&

@@ -129,6 +129,16 @@ TransferPlan plan_transfer(const LeaderInputs& in, const LeaderChoice& choice, c
             explain(in, choice, began_in)};
 }
 
+// The members are taking turns. The successor would take a transfer for an operator's choice, and keep a turn
+// that another member is due for. An election's winner passes such a turn on.
+bool leaves_choice_to_election(const LeaderInputs& in, const LeaderChoice& choice,
+                               const Successors& successors) {
+    if (!in.settings.added.chooses_target || choice.has_produced() || successors.empty()) return false;
+    return std::ranges::any_of(in.situation.peers.rows, [&](const peer_status::PeerEntry& row) {
+        return std::ranges::contains(successors.front(), row.member.id) && in.watch.turns().of(row) != Term{};
+    });
+}
+
 // A stuck node answers no stop, and its block is lost already.
 Duration stop_wait(const Situation& situation, bool overdue) {
     const auto& protections = situation.protections;

@@ -21,6 +21,10 @@ struct TransferPlan {
 [[nodiscard]] TransferPlan plan_transfer(const LeaderInputs& in, const LeaderChoice& choice,
                                          const LoopState& began_in);
 
+/// Whether a leader that shuts down only stops its sequencer, and does not hand over to these `successors`.
+[[nodiscard]] bool leaves_choice_to_election(const LeaderInputs& in, const LeaderChoice& choice,
+                                             const Successors& successors);
+
 /// How long a transfer waits for the node's stop. `overdue`: the node has had its time.
 [[nodiscard]] Duration stop_wait(const Situation& situation, bool overdue = false);
 /// How long a planned transfer waits for the next commit; empty if none is to be expected.

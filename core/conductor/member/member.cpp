@@ -188,9 +188,11 @@ void Member::stop() {
 
 void Member::elected(Term term) {
     led_in_ = term;
-    history_.elected(raft().elected_by_transfer(), ports_.raft.logged_chain().head_timestamp_s);
+    const auto logged = ports_.raft.logged_chain();
+    history_.elected(raft().elected_by_transfer(), logged.head_timestamp_s);
     const auto& pause = orders_.orders().state().paused;
-    loop_.elected(term, !raft().elected_by_transfer(), pause && pause->drained);
+    loop_.elected(term, !raft().elected_by_transfer(), pause && pause->drained,
+                  logged.head.value_or(control::Head{}).number);
     if (node_chain_ == control::NodeChain::awaited) after({}, [this] { judge_chain(); });
 }
 

@@ -65,6 +65,7 @@ void all_fields(auto& s, auto&& f) {
     shown_fields(s, f);
     f("clusterId", s.cluster_id, if_set);
     f("successors", s.successors, hint);
+    f("turns", s.turns, hint);
     f("nodeSeenMs", s.node_seen, hint);
     f("certificatesPassedMs", s.certificates_passed, hint);
     f("relapseWaitMs", s.relapse_wait, hint);
@@ -133,6 +134,11 @@ private:
         for (const auto& id : ids) array.add(id.text());
         object.add(key, array);
     }
+    void add(std::string_view key, const std::map<ServerId, Term>& terms) {
+        json::Object by_id;
+        for (const auto& [id, term] : terms) by_id.add(id.text(), term.value());
+        object.add(key, by_id);
+    }
 };
 
 std::optional<Head> read_head(const json::View& value) {
@@ -186,6 +192,10 @@ bool read(const json::View& in, std::vector<SeenOverride>& out) {
 }
 bool read(const json::View& in, std::vector<ServerId>& out) {
     for (const auto& id : in.elements()) out.emplace_back(id.string().value_or(""));
+    return true;
+}
+bool read(const json::View& in, std::map<ServerId, Term>& out) {
+    for (const auto& [id, term] : in.members()) out[ServerId{id}] = Term{term.u64().value_or(0)};
     return true;
 }
 

@@ -6,6 +6,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -122,8 +123,9 @@ struct Status {
     ChainIdentity chain{};                  ///< of its node
     /// So long ago, or later, each of its gates that tests a client certificate has passed. Empty without one.
     std::optional<Duration> certificates_passed{};
-    bool chain_proven{false};  ///< that node has had the log's head while it named `chain`
-    Term gossip_lost_in{};     ///< when it first gave up in a round of lost gossip; zero outside of one
+    bool chain_proven{false};          ///< that node has had the log's head while it named `chain`
+    Term gossip_lost_in{};             ///< when it first gave up in a round of lost gossip; zero outside of one
+    std::map<ServerId, Term> turns{};  ///< the last turn of each member, as far as it knows (control/turns.hpp)
     friend bool operator==(const Status&, const Status&) = default;
 };
 

@@ -110,14 +110,16 @@ endforeach()
 # The only working node is out of the second leader's reach.
 add_test(NAME sim_hosts_19191 COMMAND sim_hosts --seed 19191)
 set_tests_properties(sim_hosts_19191 PROPERTIES LABELS sim)
-# A cut link or a crashed conductor must not lengthen the wait of a repaired node.
-foreach(seed IN ITEMS 2 6 187 287 392 1093 1418)
+# A cut link or a conductor that crashes or restarts must not lengthen the wait of a repaired node.
+foreach(seed IN ITEMS 2 6 187 287 392 1093 1418 7117 7194 7234 7331 7691 7847 7952 8721 20170 20549 21622 40565)
   add_test(NAME sim_hosts_long_outage_${seed} COMMAND sim_hosts --story long_outage --seed ${seed})
   set_tests_properties(sim_hosts_long_outage_${seed} PROPERTIES LABELS sim)
 endforeach()
 # Beside a cut link, only the member in the middle builds, and very slowly.
 add_test(NAME sim_hosts_slow_nodes_134 COMMAND sim_hosts --story slow_nodes --seed 134)
-set_tests_properties(sim_hosts_slow_nodes_134 PROPERTIES LABELS sim)
+# A standby has just died, and the other nodes are slow.
+add_test(NAME sim_hosts_slow_nodes_9287 COMMAND sim_hosts --story slow_nodes --seed 9287)
+set_tests_properties(sim_hosts_slow_nodes_134 sim_hosts_slow_nodes_9287 PROPERTIES LABELS sim)
 # A drain's transfer times out on a thin link.
 add_test(NAME sim_hosts_9300236 COMMAND sim_hosts --plain --seed 9300236)
 set_tests_properties(sim_hosts_9300236 PROPERTIES LABELS sim)

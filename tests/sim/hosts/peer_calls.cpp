@@ -8,7 +8,11 @@ namespace conductor::sim::hosts {
 namespace {
 
 void give_status(Conductor& conductor, const Respond<peer_status::Status>& respond) {
-    if (conductor.host.reports != Reports::op_conductor) return conductor.member().own_status(respond);
+    if (const auto reports = conductor.host.reports; reports != Reports::op_conductor)
+        return conductor.member().own_status([reports, respond](peer_status::Status status) {
+            if (reports == Reports::last_release) status.turns.clear();
+            respond(std::move(status));
+        });
     using peer_status::Health;
     const auto& loop = conductor.member().loop();
     peer_status::Status status;

@@ -108,7 +108,7 @@ void standbys_import_nothing(World& world, Twists& /*twists*/) {
 }
 
 // No node builds, as without L1. Afterwards only one does, which may fail its health check. Meanwhile a link
-// may be cut, and another member's conductor may crash.
+// may be cut, and another member's conductor may crash or be restarted.
 void long_outage(World& world, Twists& /*twists*/) {
     const bool has_timeout = !world.one_in(3);
     if (has_timeout) choose_block_timeout(world);
@@ -128,11 +128,13 @@ void long_outage(World& world, Twists& /*twists*/) {
     if (auto& crashed = any_of(hosts); &crashed != &repaired && world.one_in(2)) {
         world.actors.sleep(world.random.between(0s, bound));
         if (world.chains.front().published_at() > repaired_at) return mend(hosts);
-        crashed.kill();
-        world.actors.sleep(world.random.between(100ms, 5s));
+        const auto downtime = world.random.between(100ms, 5s);
+        downtime / 1ms % 3 == 0 ? crashed.shut_down() : crashed.kill();
+        world.actors.sleep(downtime);
         crashed.start();
-        // Without the member in the middle, no majority is connected. Otherwise the crash costs an election.
-        due = &crashed == middle ? world.schedule.now() + bound + block_time + 3s : due + 3s;
+        // The crash costs an election. Without the member in the middle, no majority is connected either, and
+        // a turn of less than 3 s is repeated.
+        due += &crashed == middle ? downtime + 6s : Duration{3s};
     }
     if (world.chains.front().published_at() <= repaired_at)
         require_first_block(world, due - world.schedule.now(), "although one node has recovered");

@@ -127,6 +127,13 @@ TEST_CASE("a turn that comes too early is passed on, unless an operator has give
     SECTION("the other member reports no turns") {
         rows[1].status.continuation = Continuation::unknown;
     }
+    SECTION("the last leader has passed its own turn on") {
+        rows[0] = having_given_up(peer_b, 5);
+        leader.watch.leader_changed(leader.now, false);
+        leader.watch.leader_changed(leader.now + 1s, true);
+        REQUIRE(passes_on());
+        leader.watch.pass_turn_on(rows[1]);  // in vain
+    }
     SECTION("the turn is well under way") {
         leader.now += 3s;
     }
@@ -135,6 +142,37 @@ TEST_CASE("a turn that comes too early is passed on, unless an operator has give
     }
     CHECK_FALSE(passes_on());
     CHECK_FALSE(leader.choice.verdict().awaits_turn);
+}
+
+TEST_CASE("an election does not repeat a turn that the winner has not given up", "[control][leader_choice]") {
+    const ServerId self{"a"};
+    LeaderFixture leader;
+    leader.situation.term = Term{7};
+    auto& rows = leader.situation.peers.rows;
+    rows = {having_given_up(peer_b, 5), having_given_up(peer_c, 4)};
+    for (auto& row : rows) row.status.continuation = peer_status::Continuation::ready;
+    bool counts = true;
+    SECTION("it has restarted, and another member remembers the turn") {
+        rows[0].status.turns = {{self, Term{6}}};
+        leader.watch.recall_turn(self, leader.situation.peers);
+        leader.watch.block_stored(leader.now, BlockNumber{10}, 0, false);  // it applies its log again
+        CHECK(leader.watch.turns().report(self).empty());
+    }
+    SECTION("the other member remembers a turn from before the last block") {
+        leader.watch.give_up(leader.now, Term{6}, Overdue::commit);
+        leader.watch.block_stored(leader.now, BlockNumber{10}, 0, false);
+        rows[0].status.turns = {{self, Term{6}}};
+        leader.watch.recall_turn(self, leader.situation.peers);
+        counts = false;
+    }
+    SECTION("it has lost the quorum") {
+        counts = GENERATE(false, true);
+        leader.watch.term_ended(leader.now + (counts ? 3000ms : 2999ms), Term{6});
+        CHECK(leader.watch.turns().report(self).contains(self) == counts);
+        leader.watch.expect(leader.now, true);
+    }
+    leader.review();
+    CHECK((leader.choice.verdict().motive == Motive::out_of_turn) == counts);
 }
 
 TEST_CASE("a hung import does not excuse a successor from its certificate gate", "[control][leader_choice]") {

@@ -346,10 +346,11 @@ TEST_CASE("the keys of the ranking are written, and read back", "[peers]") {
     status.gossip_lost_in = Term{5};
     status.gossip_missing = 1500ms;
     status.successors = {a, c};
+    status.turns = {{a, Term{4}}, {ServerId{"seq \"3\""}, Term{6}}};
     const auto text = status_json(status);
     CHECK(read_status(text) == status);
     for (const auto* key :
-         {"continues", "priority", "gaveUpTerm", "gossipLostTerm", "gossipMissingMs", "successors"}) {
+         {"continues", "priority", "gaveUpTerm", "gossipLostTerm", "gossipMissingMs", "successors", "turns"}) {
         CHECK_THAT(text, Catch::Contains(key));
         CHECK_THAT(status_json(well(b)), !Catch::Contains(key));
     }
