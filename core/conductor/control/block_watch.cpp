@@ -12,6 +12,8 @@ namespace {
 constexpr Duration distrust_span = std::chrono::minutes{5};
 // Heavy blocks recur, such as the first one of each epoch. Each would cost a round of short turns again.
 constexpr Duration slowness_lasts = std::chrono::minutes{10};
+// In less time a sound node may not have finished its block.
+constexpr Duration shortest_turn = std::chrono::seconds{3};
 
 bool long_turn_is_due(std::size_t vain_turns, std::size_t others) {
     return vain_turns >= std::max<std::size_t>(others, 1);
@@ -34,15 +36,18 @@ void BlockWatch::leader_changed(Instant now, bool was_led) {
     const bool was_long =
         reign >= long_turn_ * 3 / 4 || (long_turn_is_due(vain_turns_, std::max(others_, others_before_)) &&
                                         reign > turn_ + std::chrono::seconds{1});
-    if (was_led && reign >= timeout_ * 3 / 4) vain_turns_ = was_long ? 1 : vain_turns_ + 1;
-    if (was_led) turns_.reign_ended(reign);
+    // A link may be cut during a long turn, which then looks like a time without a leader.
+    if (was_long && (was_led || vain_turns_ > 0))
+        vain_turns_ = 1;
+    else if (was_led && reign >= timeout_ * 3 / 4)
+        ++vain_turns_;
     if (now - stored_at_ >= long_turn_) slow_until_ = {};
 }
 
 // A turn that ends with the loss of the quorum counts too, or the next election could repeat it. One that
 // may be repeated must not count as a turn in vain, or its repetition would be a long one.
 void BlockWatch::term_ended(Instant now, Term term) {
-    if (expected_since_ && now >= worked_at_ + Turns::shortest)
+    if (expected_since_ && now >= worked_at_ + shortest_turn)
         turns_.own_turn_ended(term);
     else if (expected_since_ && gave_up_in_ != term)
         block_begun_at_ = now;
@@ -72,7 +77,7 @@ void BlockWatch::block_stored(Instant now, BlockNumber number, std::uint64_t tim
     if (vain_turns_ > 0 && took > timeout_ && took <= long_turn_) slow_until_ = now + slowness_lasts;
     vain_turns_ = 0;
     others_before_ = 0;
-    turns_.block_stored(own);
+    turns_.block_stored(number);
     stored_ = number;
     lasts_until_ = {};
     begun_anew_ = false;

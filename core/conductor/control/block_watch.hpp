@@ -46,7 +46,7 @@ public:
     void set_others(std::size_t count) { others_ = count; }
     void note_turns(const peer_status::View& peers) { turns_.note(peers); }
     void recall_turn(const ServerId& self, const peer_status::View& peers) { turns_.recall(self, peers); }
-    void pass_turn_on(const peer_status::PeerEntry& row) { turns_.passed_on_to(row); }
+    void pass_turn_on(Term term, const peer_status::PeerEntry& to) { turns_.passed_on(term, to); }
     /// This member has stopped leading `term`. Call it before leader_changed().
     void term_ended(Instant now, Term term);
     /// The node has taken a posted block or offered a new one.

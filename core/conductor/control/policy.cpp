@@ -603,7 +603,8 @@ void Policy::carry_out(HandOverStep step) {
     if (const auto* call = std::get_if<TransferLeadership>(&*step.raft)) {
         failed_targets_.transfer_sent(call->target);
         const auto* row = s_.peers.find(call->target);
-        if (row && term_ && term_->choice.verdict().motive == Motive::out_of_turn) watch_.pass_turn_on(*row);
+        if (row && term_ && term_->choice.verdict().motive == Motive::out_of_turn)
+            watch_.pass_turn_on(s_.term, *row);
     }
     issue(std::move(*step.raft));
 }

@@ -12,7 +12,7 @@ void Policy::fill(Instant now, peer_status::Status& status) const {
     status.gave_up_in = watch_.gave_up_in(now);
     status.gave_up = status.gave_up_in != Term{};
     status.gossip_lost_in = watch_.gossip_lost_in();
-    status.turns = watch_.turns().report(settings_.self);
+    watch_.turns().fill(settings_.self, status);
     report_rank({now, settings_, s_, at_head_}, feed_, status);
 }
 

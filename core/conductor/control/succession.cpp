@@ -106,11 +106,11 @@ std::optional<Verdict> out_of_turn(const LeaderFacts& facts) {
     if (facts.term == Term{}) return std::nullopt;
     auto due = due_before_leader(facts);
     if (due.empty()) return std::nullopt;
-    const auto has_just_given_up = [&](const PeerEntry& row) {
-        return row.status.gave_up_in != Term{} && row.status.gave_up_in.next() == facts.term;
+    const auto has_just_given_way = [&](const PeerEntry& row) {
+        const auto term = std::max(row.status.gave_up_in, row.status.passed_on_in);
+        return term != Term{} && term.next() == facts.term;
     };
-    if (facts.won_at || !facts.turns.last_reign_was_turn() ||
-        std::ranges::any_of(facts.peers.rows, has_just_given_up))
+    if (facts.won_at || std::ranges::any_of(facts.peers.rows, has_just_given_way))
         return Verdict{Motive::out_of_turn, std::move(due)};
     const auto outdated = [&](const PeerEntry& row) { return row.known && row.asked_at < facts.elected_at; };
     return std::ranges::any_of(facts.peers.rows, outdated) ? std::optional{Verdict{.awaits_turn = true}}

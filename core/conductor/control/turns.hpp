@@ -13,38 +13,37 @@ namespace conductor::control {
 
 class Turns {
 public:
-    /// A reign of less than this is no turn, because a sound node may not have had the time for its block.
-    static constexpr Duration shortest = std::chrono::seconds{3};
-
     void own_turn_ended(Term term) {
         own_ = term;
         recalled_ = {};
         has_own_record_ = true;
         offered_.clear();
     }
-    /// Of any leader.
-    void reign_ended(Duration length) { last_reign_was_turn_ = length >= shortest; }
-    void passed_on_to(const peer_status::PeerEntry& row) { offered_[row.member.id] = of(row); }
-    /// A member that has restarted applies its log's blocks again, so only one that it has `produced` ends a
-    /// recalled turn. Otherwise the next reports do.
-    void block_stored(bool produced) {
-        own_ = {};
-        if (produced) recalled_ = {};
+    void passed_on(Term term, const peer_status::PeerEntry& to) {
+        passed_on_in_ = term;
+        offered_[to.member.id] = of(to);
+    }
+    void block_stored(BlockNumber number) {
+        head_ = number.value();
+        own_ = passed_on_in_ = {};
+        // A member that has restarted applies its log's blocks again.
+        if (head_ > recalled_after_) recalled_ = {};
         others_.clear();
         offered_.clear();
     }
     void note(const peer_status::View& peers) {
         auto latest = own();
-        for (const auto& row : peers.rows) latest = std::max(latest, others_[row.member.id] = of(row));
+        for (const auto& row : peers.rows) {
+            const auto& id = row.member.id;
+            const auto told = told_turn(row.status, id);
+            // A member that tells a turn has not restarted, so it knows whether its last start was one.
+            const bool knows = told != Term{} && row.status.active == peer_status::Tristate::no;
+            latest = std::max(latest, others_[id] = knows ? told : std::max(of(row), told));
+        }
         // A turn that ends in a restart is never reported, so a start counts as the latest turn. A sequencer
         // that merely goes on running does not: it may have built the last block, or its stop may fail.
         for (const auto& row : peers.rows) {
-            if (row.status.active == peer_status::Tristate::no) {
-                stopped_.insert(row.member.id);
-                // It has not restarted, so it knows whether its last start was a turn.
-                if (const auto told = turn_in(row.status.turns, row.member.id); told != Term{})
-                    others_[row.member.id] = told;
-            }
+            if (row.status.active == peer_status::Tristate::no) stopped_.insert(row.member.id);
             if (row.status.active == peer_status::Tristate::yes && stopped_.erase(row.member.id) > 0)
                 others_[row.member.id] = latest.next();
         }
@@ -53,29 +52,30 @@ public:
     /// turn.
     void recall(const ServerId& self, const peer_status::View& peers) {
         recalled_ = {};
-        if (has_own_record_) return;
-        for (const auto& row : peers.rows) recalled_ = std::max(recalled_, turn_in(row.status.turns, self));
+        for (const auto& row : peers.rows) {
+            if (has_own_record_ || told_turn(row.status, self) <= recalled_) continue;
+            recalled_ = told_turn(row.status, self);
+            recalled_after_ = row.status.turns_after;
+        }
     }
 
     /// The term of this member's last turn, or zero.
     [[nodiscard]] Term own() const { return std::max(own_, recalled_); }
     /// The same for another member. Its own report may name a turn from before the last block.
     [[nodiscard]] Term of(const peer_status::PeerEntry& row) const {
-        const auto& id = row.member.id;
-        return std::max({row.status.gave_up_in, turn_in(row.status.turns, id), turn_in(others_, id)});
+        return std::max(row.status.gave_up_in, turn_in(others_, row.member.id));
     }
     /// This member has passed a turn on to that one, which has not taken it. Another try could go on for ever.
     [[nodiscard]] bool was_offered_in_vain(const peer_status::PeerEntry& row) const {
         return offered_.contains(row.member.id) && turn_in(offered_, row.member.id) == of(row);
     }
-    [[nodiscard]] bool last_reign_was_turn() const { return last_reign_was_turn_; }
-    /// For peer_status::Status::turns. A recalled turn is left out, or two members could tell it to each other
-    /// beyond the next block.
-    [[nodiscard]] std::map<ServerId, Term> report(const ServerId& self) const {
-        auto all = others_;
-        all[self] = own_;
-        std::erase_if(all, [](const auto& turn) { return turn.second == Term{}; });
-        return all;
+    /// A recalled turn is left out, because the others know it better.
+    void fill(const ServerId& self, peer_status::Status& status) const {
+        status.turns = others_;
+        status.turns[self] = own_;
+        std::erase_if(status.turns, [](const auto& turn) { return turn.second == Term{}; });
+        status.turns_after = status.turns.empty() ? 0 : head_;
+        status.passed_on_in = passed_on_in_;
     }
 
 private:
@@ -83,14 +83,20 @@ private:
         const auto found = turns.find(id);
         return found == turns.end() ? Term{} : found->second;
     }
+    /// A member whose log lags, as beyond a cut link, still tells the turns of a halt that is over.
+    [[nodiscard]] Term told_turn(const peer_status::Status& status, const ServerId& id) const {
+        return status.turns_after >= head_ ? turn_in(status.turns, id) : Term{};
+    }
 
+    std::uint64_t head_{0};
     Term own_;
+    Term passed_on_in_;
     Term recalled_;
+    std::uint64_t recalled_after_{0};
+    bool has_own_record_{false};  ///< this process has had a turn, so the others know no better
     std::map<ServerId, Term> others_;
     std::map<ServerId, Term> offered_;  ///< the turn that each had then
     std::set<ServerId> stopped_;        ///< by the last report that told
-    bool last_reign_was_turn_{true};
-    bool has_own_record_{false};  ///< this process has had a turn, so the others know no better
 };
 
 }  // namespace conductor::control

@@ -66,6 +66,8 @@ void all_fields(auto& s, auto&& f) {
     f("clusterId", s.cluster_id, if_set);
     f("successors", s.successors, hint);
     f("turns", s.turns, hint);
+    f("turnsAfter", s.turns_after, hint);
+    f("passedOnTerm", s.passed_on_in, hint);
     f("nodeSeenMs", s.node_seen, hint);
     f("certificatesPassedMs", s.certificates_passed, hint);
     f("relapseWaitMs", s.relapse_wait, hint);

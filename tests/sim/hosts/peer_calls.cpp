@@ -10,7 +10,10 @@ namespace {
 void give_status(Conductor& conductor, const Respond<peer_status::Status>& respond) {
     if (const auto reports = conductor.host.reports; reports != Reports::op_conductor)
         return conductor.member().own_status([reports, respond](peer_status::Status status) {
-            if (reports == Reports::last_release) status.turns.clear();
+            if (reports == Reports::last_release) {
+                status.turns.clear();
+                status.passed_on_in = {};
+            }
             respond(std::move(status));
         });
     using peer_status::Health;

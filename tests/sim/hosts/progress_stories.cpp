@@ -116,9 +116,12 @@ void long_outage(World& world, Twists& /*twists*/) {
     auto ends = hosts;
     auto* middle = world.one_in(2) ? &any_of(hosts) : nullptr;
     std::erase(ends, middle);
-    if (middle != nullptr) world.cut(*ends[0], *ends[1]);
+    const auto outage = world.one_in(10) ? Duration{10min} : world.random.between(10s, 150s);
+    const bool cuts_late = outage / 1ms % 4 == 1;
+    if (middle != nullptr && !cuts_late) world.cut(*ends[0], *ends[1]);
     for (auto* host : hosts) host->node.stalled = true;
-    world.actors.sleep(world.one_in(10) ? Duration{10min} : world.random.between(10s, 150s));
+    world.actors.sleep(outage);
+    if (middle != nullptr && cuts_late) world.cut(*ends[0], *ends[1]);
     auto& repaired = any_of(hosts);
     repaired.node.stalled = false;
     repaired.node.unhealthy = world.one_in(4);

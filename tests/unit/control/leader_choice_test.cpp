@@ -129,10 +129,15 @@ TEST_CASE("a turn that comes too early is passed on, unless an operator has give
     }
     SECTION("the last leader has passed its own turn on") {
         rows[0] = having_given_up(peer_b, 5);
+        rows[0].status.passed_on_in = Term{6};
+        REQUIRE(passes_on());
+        leader.watch.pass_turn_on(Term{7}, rows[1]);  // in vain
+    }
+    SECTION("an operator has ended the last leader's turn at once") {
+        rows[0] = having_given_up(peer_b, 5);
         leader.watch.leader_changed(leader.now, false);
         leader.watch.leader_changed(leader.now + 1s, true);
-        REQUIRE(passes_on());
-        leader.watch.pass_turn_on(rows[1]);  // in vain
+        for (auto& row : rows) row.asked_at = leader.now;
     }
     SECTION("the turn is well under way") {
         leader.now += 3s;
@@ -144,6 +149,18 @@ TEST_CASE("a turn that comes too early is passed on, unless an operator has give
     CHECK_FALSE(leader.choice.verdict().awaits_turn);
 }
 
+TEST_CASE("a long turn counts although a cut link has hidden most of it", "[control][leader_choice]") {
+    BlockWatch watch{3s, 5s, 23s};
+    watch.set_others(2);
+    auto now = start_of_time;
+    watch.leader_changed(now, false);
+    for (const auto heard : {3s, 3s, 2s}) watch.leader_changed(now += heard, true);
+    REQUIRE(watch.limit(Fitness::unhealthy) == 23s);
+    watch.leader_changed(now += 21s, false);
+    watch.expect(now, true);
+    CHECK(watch.limit(Fitness::unhealthy) == 3s);
+}
+
 TEST_CASE("an election does not repeat a turn that the winner has not given up", "[control][leader_choice]") {
     const ServerId self{"a"};
     LeaderFixture leader;
@@ -152,23 +169,22 @@ TEST_CASE("an election does not repeat a turn that the winner has not given up",
     rows = {having_given_up(peer_b, 5), having_given_up(peer_c, 4)};
     for (auto& row : rows) row.status.continuation = peer_status::Continuation::ready;
     bool counts = true;
-    SECTION("it has restarted, and another member remembers the turn") {
+    SECTION("it has restarted, and another member remembers a turn") {
         rows[0].status.turns = {{self, Term{6}}};
+        rows[0].status.turns_after = 10;
+        const auto head = GENERATE(10U, 11U);
+        const bool log_is_applied = GENERATE(false, true);
+        if (log_is_applied) leader.watch.block_stored(leader.now, BlockNumber{head}, 0, false);
         leader.watch.recall_turn(self, leader.situation.peers);
-        leader.watch.block_stored(leader.now, BlockNumber{10}, 0, false);  // it applies its log again
-        CHECK(leader.watch.turns().report(self).empty());
-    }
-    SECTION("the other member remembers a turn from before the last block") {
-        leader.watch.give_up(leader.now, Term{6}, Overdue::commit);
-        leader.watch.block_stored(leader.now, BlockNumber{10}, 0, false);
-        rows[0].status.turns = {{self, Term{6}}};
-        leader.watch.recall_turn(self, leader.situation.peers);
-        counts = false;
+        if (!log_is_applied) leader.watch.block_stored(leader.now, BlockNumber{head}, 0, false);
+        counts = head == 10;
     }
     SECTION("it has lost the quorum") {
         counts = GENERATE(false, true);
         leader.watch.term_ended(leader.now + (counts ? 3000ms : 2999ms), Term{6});
-        CHECK(leader.watch.turns().report(self).contains(self) == counts);
+        peer_status::Status own;
+        leader.watch.turns().fill(self, own);
+        CHECK(own.turns.contains(self) == counts);
         leader.watch.expect(leader.now, true);
     }
     leader.review();

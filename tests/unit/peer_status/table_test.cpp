@@ -347,6 +347,8 @@ TEST_CASE("the keys of the ranking are written, and read back", "[peers]") {
     status.gossip_missing = 1500ms;
     status.successors = {a, c};
     status.turns = {{a, Term{4}}, {ServerId{"seq \"3\""}, Term{6}}};
+    status.turns_after = 12;
+    status.passed_on_in = Term{8};
     const auto text = status_json(status);
     CHECK(read_status(text) == status);
     for (const auto* key :
