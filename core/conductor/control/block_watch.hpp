@@ -45,6 +45,7 @@ public:
     /// So many other members would take a turn.
     void set_others(std::size_t count) { others_ = count; }
     void note_turns(const peer_status::View& peers) { turns_.note(peers); }
+    void note_leader(const ServerId& id, Term term) { turns_.leader_seen(id, term); }
     void recall_turn(const ServerId& self, const peer_status::View& peers) { turns_.recall(self, peers); }
     void pass_turn_on(Term term, const peer_status::PeerEntry& to) { turns_.passed_on(term, to); }
     /// This member has stopped leading `term`. Call it before leader_changed().

@@ -51,9 +51,10 @@ void ControlLoop::stepped_down(Term term) {
     end_commit_wait(false);
 }
 
-void ControlLoop::leader_changed(bool known, Term term) {
+void ControlLoop::leader_changed(bool known, Term term, const ServerId& leader) {
     // This member may act as leader only after elected().
     role_.leader_known = known;
+    role_.leader = leader;
     if (!role_.leads) role_.term = std::max(role_.term, term);
     enqueue(role_);
 }

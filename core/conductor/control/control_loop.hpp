@@ -50,7 +50,7 @@ public:
     void elected(Term term, bool by_chance = false, bool drained = false,
                  BlockNumber logged = {});  ///< as in RoleChanged
     void stepped_down(Term term);
-    void leader_changed(bool known, Term term = {});
+    void leader_changed(bool known, Term term = {}, const ServerId& leader = {});
     void head_moved(Head head, std::uint64_t timestamp_s = 0);
     /// A conflicting payload at the head was refused. Not reported with `commit.on-sibling=go`.
     void sibling_refused() { enqueue(SiblingRefused{}); }

@@ -1,5 +1,7 @@
 #include "core/conductor/control/idle_leader.hpp"
 
+#include <map>
+#include <ranges>
 #include <utility>
 
 namespace conductor::control {
@@ -17,12 +19,25 @@ bool lacks_its_node(const LeaderInputs& in) {
     return !s.paused && (s.lacks_conductor || s.keeps_off() || (s.sequencer.silent() && had_time));
 }
 
+// No report shows that such a member cannot produce. So of those that have led since the last block, the latest
+// comes last, or two of them would keep leadership between them.
+Successors in_turn(const LeaderInputs& in, const Successors& ranked) {
+    std::map<std::pair<Term, std::size_t>, std::vector<ServerId>> groups;
+    for (std::size_t rank = 0; rank < ranked.size(); ++rank)
+        for (const auto& id : ranked[rank]) {
+            const auto& row = *in.situation.peers.find(id);
+            const bool reports = row.status.protocol == peer_status::Protocol::conductord;
+            groups[{reports ? Term{} : in.watch.turns().place_of(row), rank}].push_back(id);
+        }
+    return groups | std::views::values | std::ranges::to<Successors>();
+}
+
 Successors successors_of(const LeaderInputs& in) {
     using enum peer_status::Continuation;
     if (auto followers = members_that_follow_l1(in); !followers.empty()) return followers;
-    // A witness never produces, so any sequencer is better.
-    if (in.settings.witness) return best_members(in.situation.peers, behind);
-    return best_members(in.situation.peers, lacks_its_node(in) ? unknown : ready);
+    // Without a node this member never produces, so any sequencer is better.
+    const bool has_no_node = in.settings.witness || lacks_its_node(in);
+    return in_turn(in, best_members(in.situation.peers, has_no_node ? behind : ready));
 }
 
 }  // namespace

@@ -51,6 +51,7 @@ void Policy::on(const RoleChanged& event) {
     const auto last_term = std::exchange(s_.term, event.term);
     if (term_ && (!event.leads || last_term != event.term)) end_term(last_term);
     watch_.leader_changed(now_, was_led);
+    if (!event.leader.empty()) watch_.note_leader(event.leader, event.term);
     if (term_ || !event.leads) return;
     s_.leads = true;
     term_ = {{now_, settings_.succession, event.by_chance},

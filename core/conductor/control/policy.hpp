@@ -36,6 +36,7 @@ struct RoleChanged {
     bool by_chance{false};     ///< it has won an election that no leader has asked for
     bool drained{false};       ///< an operator is about to stop it
     BlockNumber logged{};      ///< the newest block of its log, which it may not have applied yet
+    ServerId leader{};         ///< the other member that leads, if one is known
 };
 /// The health status after a round of checks, changed or not. It also makes the policy ask whether the node
 /// sequences.

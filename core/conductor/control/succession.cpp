@@ -38,9 +38,14 @@ bool has_failed(const LeaderFacts& facts, const PeerEntry& row) {
     return std::ranges::count(facts.failed, row.member.id) > 0;
 }
 
-// A member that has restarted no longer reports that.
+// Nothing else tells that a member without reports cannot produce.
+bool was_tried_in_vain(const LeaderFacts& facts, const PeerEntry& row) {
+    return !row.known && has_failed(facts, row);
+}
+
+// A member that has restarted no longer reports that, and op-conductor never does.
 bool has_led_in_vain(const LeaderFacts& facts, const Candidate& member) {
-    return !member.rank.trusted || facts.turns.of(*member.row) != Term{};
+    return !member.rank.trusted || facts.turns.place_of(*member.row) != Term{};
 }
 
 // A report from before this leader's failure cannot show that the cause has hit that member too. A member
@@ -58,9 +63,9 @@ Successors next_in_turn(const LeaderFacts& facts) {
     return grouped(facts.peers, [&](const Candidate& member) {
         const auto& row = *member.row;
         const auto& rank = member.rank;
-        const bool tried_in_vain = !row.known && has_failed(facts, row);
-        const auto turn = facts.turns.of(row);
-        const std::tuple key{!tried_in_vain, !has_led_in_vain(facts, member), UINT64_MAX - turn.value(), rank};
+        const auto turn = facts.turns.place_of(row);
+        const std::tuple key{!was_tried_in_vain(facts, row), !has_led_in_vain(facts, member),
+                             UINT64_MAX - turn.value(), rank};
         return rank.continuation != Continuation::cannot ? std::optional{key} : std::nullopt;
     });
 }
@@ -147,9 +152,15 @@ bool has_answered_since(const LeaderFacts& facts, const Candidate& member) {
 Verdict without_blocks(const LeaderFacts& facts) {
     const bool unable = facts.own.continuation == Continuation::cannot;
     const auto able = [&](const Candidate& member) {
-        const bool lives = facts.overdue == Overdue::commit || has_answered_since(facts, member);
+        // An op-node whose engine has lost blocks refuses the first post, and takes the next after its reset.
+        // So a new leader whose node answers tries again, unless something speaks for the other member.
+        const bool doubtful = !member.row->known || has_led_in_vain(facts, member);
+        const bool tries_again = facts.term != Term{} && !facts.dead_since && doubtful;
+        const bool lives =
+            facts.overdue == Overdue::commit || (has_answered_since(facts, member) && !tries_again);
         // Otherwise leadership would go straight back to the member that has just given it up in vain.
-        const std::tuple key{facts.has_produced || member.rank.trusted, member.order()};
+        const std::tuple key{!was_tried_in_vain(facts, *member.row),
+                             facts.has_produced || !has_led_in_vain(facts, member), member.order()};
         return lives && member.rank.continuation != Continuation::cannot ? std::optional{key} : std::nullopt;
     };
     auto successors = unable ? grouped(facts.peers, able) : next_in_turn(facts);

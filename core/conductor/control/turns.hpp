@@ -23,12 +23,14 @@ public:
         passed_on_in_ = term;
         offered_[to.member.id] = of(to);
     }
+    void leader_seen(const ServerId& id, Term term) { led_[id] = term; }
     void block_stored(BlockNumber number) {
         head_ = number.value();
         own_ = passed_on_in_ = {};
         // A member that has restarted applies its log's blocks again.
         if (head_ > recalled_after_) recalled_ = {};
         others_.clear();
+        led_.clear();
         offered_.clear();
     }
     void note(const peer_status::View& peers) {
@@ -65,6 +67,11 @@ public:
     [[nodiscard]] Term of(const peer_status::PeerEntry& row) const {
         return std::max(row.status.gave_up_in, turn_in(others_, row.member.id));
     }
+    /// The same, for the order alone. Of a member that reports no turns, only Raft shows that it has led.
+    [[nodiscard]] Term place_of(const peer_status::PeerEntry& row) const {
+        const bool reports = row.status.protocol == peer_status::Protocol::conductord;
+        return reports ? of(row) : std::max(of(row), turn_in(led_, row.member.id));
+    }
     /// This member has passed a turn on to that one, which has not taken it. Another try could go on for ever.
     [[nodiscard]] bool was_offered_in_vain(const peer_status::PeerEntry& row) const {
         return offered_.contains(row.member.id) && turn_in(offered_, row.member.id) == of(row);
@@ -95,6 +102,7 @@ private:
     std::uint64_t recalled_after_{0};
     bool has_own_record_{false};  ///< this process has had a turn, so the others know no better
     std::map<ServerId, Term> others_;
+    std::map<ServerId, Term> led_;
     std::map<ServerId, Term> offered_;  ///< the turn that each had then
     std::set<ServerId> stopped_;        ///< by the last report that told
 };

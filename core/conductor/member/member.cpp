@@ -214,7 +214,7 @@ void Member::leader_changed(const consensus::LeaderChanged& change) {
     // Less than a lease is the usual gap between heartbeats.
     const auto silence = now() - ports_.raft.leader_contact().value_or(now());
     history_.leader_changed(leader, silence < settings_.peers.lease_timeout ? Duration::zero() : silence);
-    loop_.leader_changed(known, raft().term());
+    loop_.leader_changed(known, raft().term(), known ? leader : ServerId{});
 }
 
 void Member::head_moved(const payload::Envelope& block) {

@@ -152,8 +152,8 @@ plant(cut_link_hides_the_long_turn conductor/control/succession.cpp
   [[    return std::min(by_relay +]] [[    if (PLANTED) return by_relay + static_cast<std::size_t>(in_reach);
     return std::min(by_relay +]])
 plant(turns_end_after_one_round conductor/control/succession.cpp
-  [[        const bool tried_in_vain]] [[        if (PLANTED && !rank.trusted) return std::optional<std::tuple<bool, bool, std::uint64_t, peer_status::Rank>>{};
-        const bool tried_in_vain]])
+  [[        const std::tuple key{!was_tried_in_vain(facts, row)]] [[        if (PLANTED && !rank.trusted) return std::optional<std::tuple<bool, bool, std::uint64_t, peer_status::Rank>>{};
+        const std::tuple key{!was_tried_in_vain(facts, row)]])
 plant(stuck_standbys_look_like_lost_gossip conductor/control/gossip_evidence.cpp
   [[    std::size_t fed = 0, behind = 0;]] [[    std::size_t fed = PLANTED ? 1 : 0, behind = 0;]])
 plant(stuck_standbys_look_like_lost_gossip conductor/control/feed.cpp
@@ -177,7 +177,7 @@ plant(leader_without_a_head_stays conductor/control/node_liveness.cpp
 plant(relapses_are_not_damped conductor/control/rate_limit.cpp
   [[    const bool needs_token = ]] [[    const bool needs_token = !PLANTED && ]])
 plant(common_pause_moves_leadership conductor/control/succession.cpp
-  [[        const bool lives = ]] [[        const bool lives = PLANTED || ]])
+  [[        const bool lives =]] [[        const bool lives = PLANTED ||]])
 plant(late_answers_are_discarded conductor/member/node_watch.cpp
   [[        if (head) return head_read(]] [[        if (head && !(PLANTED && deps_.clock.now() > *look_began_ + limit_)) return head_read(]])
 plant(fork_emptied_member_votes conductor/member/rejoin.cpp
