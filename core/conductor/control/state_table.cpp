@@ -51,8 +51,11 @@ std::optional<WaitReason> node_hold_of(const Situation& s) {
 
 Choice next_action(Instant now, const Situation& s, const LoopRules& rules) {
     const bool foreign = s.node_chain == NodeChain::foreign;
-    // A single stop could halt another chain.
-    if ((foreign || s.node_chain == NodeChain::awaited) && !s.owes_stop())
+    // A single stop could halt another chain. The verdict for a leader may come before the news of its
+    // election.
+    const bool undecided =
+        s.node_chain == NodeChain::awaited || (s.node_chain == NodeChain::disputed && !s.leads);
+    if ((foreign || undecided) && !s.owes_stop())
         return wait_for(foreign ? WaitReason::other_chain : WaitReason::chain_undecided);
     if (!s.leads) return as_follower(now, s, rules);
     if (s.has_successor && s.may_hand_over) return {LoopAction::hand_over};
@@ -64,7 +67,9 @@ Choice next_action(Instant now, const Situation& s, const LoopRules& rules) {
     if (s.awaits_turn && s.sequencer.active() != Active::yes) return wait_for(WaitReason::transferring);
     // A sequencer that fails its checks is better than none.
     if (s.sequencer.active() != Active::yes) return {LoopAction::start};
-    return {s.sibling ? LoopAction::stop_sibling : LoopAction::sequence};
+    // The sequencer of a disputed node may be a neighbour's.
+    const bool may_stop = s.node_chain != NodeChain::disputed || s.owes_stop();
+    return {s.sibling && may_stop ? LoopAction::stop_sibling : LoopAction::sequence};
 }
 
 }  // namespace conductor::control

@@ -42,7 +42,7 @@ NodeChain ChainWatch::judge(Instant now, const peer_status::View& peers, bool lo
                             bool forked) {
     const auto own = claim();
     std::vector<ChainClaim> others;
-    bool settled = own.proven, open = false;
+    bool settled = own.proven, open = !asked_ && proof_.known();
     for (const auto& row : peers.rows) {
         if (row.witness) continue;
         others.push_back(row.claim);
