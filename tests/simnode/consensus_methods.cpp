@@ -56,7 +56,7 @@ std::string sync_status(const Node& node) {
     const auto l1 = l1_json(node, node.misbehaviour.hides_l1 ? 0 : chain.own_head().number.value() + 1);
     const auto unsafe = l2_json(node, node.own_head(), node.misbehaviour.unsafe_skew_s);
     const auto& safe_head = node.misbehaviour.safe_at_head ? node.own_head() : chain.safe_head();
-    const auto safe = node.first_reset.lacks_safe_head()
+    const auto safe = node.first_reset.lacks_safe_head() || node.misbehaviour.unstarted
                           ? zero_l2_json()
                           : l2_json(node, safe_head, node.misbehaviour.safe_skew_s);
     const auto unless_reset = [&](const std::string& block) {
@@ -66,7 +66,7 @@ std::string sync_status(const Node& node) {
     JsonObject out;
     const auto& stuck_at = node.misbehaviour.derived_until;
     const auto derived = stuck_at ? l1_json(node, *stuck_at) : l1;
-    out.raw("current_l1", node.first_reset.runs() ? zero_l1_json() : derived);
+    out.raw("current_l1", node.first_reset.runs() || node.misbehaviour.unstarted ? zero_l1_json() : derived);
     out.raw("current_l1_finalized", l1_json(node, 0));
     out.raw("head_l1",
             node.misbehaviour.behind_l1 ? l1_json(node, chain.own_head().number.value() + 1000) : l1);

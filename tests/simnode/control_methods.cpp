@@ -291,6 +291,7 @@ void add_faults(rpc::MethodTable& table, ControlTargets& all, Access write) {
     table.add<std::string, bool>("sim_listener", write, [&all](const std::string& name, bool listens) {
         return set_listener(surface_of(all, name), listens);
     });
+    all.node.engine_dies = [&all] { return set_program(all, "el", "dead"); };
     table.add<std::string, std::string>(
         "sim_program", write,
         [&all](const std::string& name, const std::string& state) { return set_program(all, name, state); });
@@ -344,6 +345,9 @@ void add_node_commands(rpc::MethodTable& table, Node& node, Access write) {
     add_flag("sim_hideL1", ill.hides_l1);
     add_flag("sim_behindL1", ill.behind_l1);
     add_flag("sim_headless", ill.headless);
+    add_flag("sim_importsFirst", node.imports_first);
+    add_flag("sim_engineDiesInImport", ill.engine_dies_in_import);
+    add_flag("sim_unstarted", ill.unstarted);
     add_flag("sim_light", ill.light);
     add_flag("sim_safeAtHead", ill.safe_at_head);
     add_flag("sim_stall", ill.stalled);

@@ -15,9 +15,10 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr Duration idle_look = 100ms;
-constexpr Duration backoff = 1s;        // op-node's after a temporary engine error
-constexpr Duration base_backoff = 5ms;  // Base's node has none, and so tries 80 to 800 times a second
-constexpr Duration longest_stop = 25s;  // op-node has no limit, but its HTTP server ends the call
+constexpr Duration backoff = 1s;          // op-node's after a temporary engine error
+constexpr Duration base_backoff = 5ms;    // Base's node has none, and so tries 80 to 800 times a second
+constexpr Duration longest_stop = 25s;    // op-node has no limit, but its HTTP server ends the call
+constexpr Duration longest_import = 10s;  // op-node's limit for a call to its engine
 constexpr Duration reset_time = 40ms;
 constexpr Duration rebuilding_pace = 100ms;
 constexpr std::uint64_t derived_salt = UINT64_MAX;
@@ -147,6 +148,7 @@ void Node::set_engine_state(ProgramState state) {
 // again while its parent is the head, as op-node gets the same payload from its engine again. kona-node inserts
 // first.
 asio::awaitable<bool> Node::produce() {
+    if (unpublished_) co_return co_await import_and_publish();
     if (!sealed_ || (sealed_->parent != chain_.own_head().hash && !clings_to_block())) {
         if (settings_.salt != 0) ++salt_;
         sealed_ = next_block(salt_);
@@ -173,17 +175,15 @@ asio::awaitable<bool> Node::produce() {
     if (committed) last_sealed_ = block.hash;
     was_set_back_ = !is_valid(block);
     if (was_set_back_ || chain_.find(block.parent) == nullptr) co_return false;
+    const auto stored = committed && !conductor.bypassed() ? Stored::yes : Stored::no;
+    if (std::exchange(misbehaviour.engine_dies_in_import, false)) (void)co_await engine_dies();
+    if (imports_first && settings_.flavour == Flavour::op_node) {
+        unpublished_ = {block, stored, took};
+        co_return co_await import_and_publish();
+    }
     const bool imports_late = !is_kona() && misbehaviour.own_import_time.count() > 0;
     if (!is_kona() && !imports_late) chain_.adopt(block);
-    engine_shows.reset();
-    ++fork_choices_;
-    const auto stored = committed && !conductor.bypassed() ? Stored::yes : Stored::no;
-    if (stored == Stored::yes) batch_up_to(block.number.value());
-    head_since_ = now();
-    ++counts.sealed;
-    produced_.add(block, took);
-    journal.published(block, !committed);
-    publish(block, stored);
+    announce(block, stored, took, !committed);
     if (!imports_late) co_return true;
     committing_ = true;  // so a stop waits, as in op-node
     for (const auto since = now(); restarts == restarts_ && now() < since + misbehaviour.own_import_time;)
@@ -191,6 +191,37 @@ asio::awaitable<bool> Node::produce() {
     committing_ = false;
     if (restarts == restarts_ && chain_.own_head().hash == block.parent) chain_.adopt(block);
     co_return true;
+}
+
+// A failed import is repeated without a commit. If the head has moved meanwhile, as by a post of that block,
+// the block is never published.
+asio::awaitable<bool> Node::import_and_publish() {
+    const auto restarts = restarts_;
+    const auto began = now();
+    const auto runs = [&] {
+        return engine_ == ProgramState::frozen || now() < began + misbehaviour.own_import_time;
+    };
+    committing_ = true;  // so a stop waits
+    while (restarts == restarts_ && engine_ != ProgramState::dead && runs() && now() < began + longest_import)
+        co_await sleep(5ms);
+    committing_ = false;
+    if (!unpublished_ || !programs_run() || above_engine_ || runs()) co_return false;
+    const auto [block, stored, commit_time] = *std::exchange(unpublished_, {});
+    if (block.parent != chain_.own_head().hash) co_return false;
+    chain_.adopt(block);
+    announce(block, stored, commit_time, false);
+    co_return true;
+}
+
+void Node::announce(const Envelope& block, Stored stored, std::chrono::microseconds commit_time, bool refused) {
+    engine_shows.reset();
+    ++fork_choices_;
+    if (stored == Stored::yes) batch_up_to(block.number.value());
+    head_since_ = now();
+    ++counts.sealed;
+    produced_.add(block, commit_time);
+    journal.published(block, refused);
+    publish(block, stored);
 }
 
 // op-node makes one attempt. A block that it has not published then is never published.
@@ -220,7 +251,7 @@ asio::awaitable<rpc::Answer> Node::start(BlockHash head) {
     if (!*leads && is_base()) co_return rpc::RpcError{-32002, "Node is not the conductor leader.", {}};
     if (!*leads) co_return rpc::application_error("sequencer is not the leader, aborting");
     if (active_) co_return rpc::application_error("sequencer already running");
-    if (misbehaviour.headless)
+    if (misbehaviour.headless || misbehaviour.unstarted)
         co_return start_refusal("no prestate, cannot determine if sequencer start at " + to_hex(head) +
                                 " is safe");
     const auto& own = own_head();
@@ -274,7 +305,7 @@ asio::awaitable<rpc::Answer> Node::stop() {
             int& count;
         };
         const Waiting waiting{stopping_};
-        bool waits = is_kona();
+        bool waits = is_kona() || imports_first;
         if (!waits) {
             const auto leads = co_await conductor.leader();
             waits = leads && *leads;
@@ -295,7 +326,7 @@ asio::awaitable<rpc::Answer> Node::stop() {
 // op-node asks its conductor once, and again only after a fork choice. It sequences meanwhile.
 asio::awaitable<bool> Node::await_last_sealed() {
     const auto until = now() + longest_stop;
-    while (was_set_back_ && chain_.own_head().hash != last_sealed_) {
+    while ((was_set_back_ || unpublished_) && chain_.own_head().hash != last_sealed_) {
         const auto seen = fork_choices_;
         const auto leads = co_await conductor.leader();
         if (!leads || !*leads) break;
@@ -308,6 +339,7 @@ asio::awaitable<bool> Node::await_last_sealed() {
 
 void Node::stop_sequencing() {
     active_ = false;
+    unpublished_.reset();
     wake_.cancel();
 }
 

@@ -5,6 +5,7 @@
 
 #include <boost/asio/any_io_executor.hpp>
 #include <boost/asio/steady_timer.hpp>
+#include <functional>
 #include <map>
 #include <memory>
 #include <set>
@@ -83,7 +84,9 @@ public:
         bool behind_l1{false};                         ///< its derivation is far below the head of L1
         bool headless{false};  ///< a reset does not end: the node has no head, and builds nothing
         std::chrono::milliseconds build_time{0};  ///< of each block; a stop discards the work
-        bool light{false};                        ///< accepts a request to reset, and does nothing
+        bool unstarted{
+            false};         ///< it shows its head, but has no safe head, derives nothing, and refuses a start
+        bool light{false};  ///< accepts a request to reset, and does nothing
         bool safe_at_head{false};  ///< its safe head is its own head, even if the engine lacks that block
         std::string sync_claim{"false"};  ///< the result of eth_syncing
         std::pair<std::string, std::string>
@@ -94,6 +97,7 @@ public:
         std::chrono::milliseconds own_import_time{0};  ///< of each own block, after it has been gossiped
         std::chrono::milliseconds gossip_delay{0};
         std::chrono::milliseconds reset_time{0};     ///< of Base's node, at its next restart
+        bool engine_dies_in_import{false};           ///< once, just after a commit
         bool signer_fails{false};                    ///< blocks are committed and inserted, but not gossiped
         std::chrono::milliseconds publish_limit{0};  ///< older blocks are not gossiped; 0: no limit
     } misbehaviour;
@@ -103,13 +107,15 @@ public:
         bool engine_shows_fields{true};
     } hard_fork;
     ForkTimes fork_times;
+    std::function<boost::asio::awaitable<rpc::Answer>()> engine_dies;  ///< closes the engine's port too
     std::string peer_id;
     bool has_conductor_flags{true};  ///< takes effect at the next restart
     /// The engine shows this block as its head, with its ancestors, until the node gets a new head.
     std::optional<Envelope> engine_shows;
     FirstReset first_reset;
     std::optional<std::uint64_t> azul_time;  ///< of a fork that Base's node lists in an object of its own
-    bool follows_forks{false};               ///< leaves its branch for a longer one of a peer
+    bool imports_first{false};  ///< op-node publishes a block only after its engine has imported it
+    bool follows_forks{false};  ///< leaves its branch for a longer one of a peer
     struct Counts {
         std::uint64_t sealed{0}, commits_failed{0}, imported{0}, refused{0}, ignored{0}, flashblocks{0},
             unpublished{0};
@@ -186,6 +192,13 @@ private:
         std::uint64_t number, unix_ms;
     };
 
+    /// A committed block that waits for its import, with `imports_first`.
+    struct Unpublished {
+        Envelope block;
+        Stored stored;
+        std::chrono::microseconds commit_time;
+    };
+
     struct Arrival {
         Envelope block;
         std::optional<Stored> gossiped;  ///< empty: it was posted
@@ -211,6 +224,8 @@ private:
     boost::asio::awaitable<bool> await_last_sealed();
     boost::asio::awaitable<void> sequence();
     boost::asio::awaitable<bool> produce();
+    boost::asio::awaitable<bool> import_and_publish();
+    void announce(const Envelope& block, Stored stored, std::chrono::microseconds commit_time, bool refused);
     boost::asio::awaitable<void> catch_up(Instant until);
     boost::asio::awaitable<void> insert_later(Envelope block);
     [[nodiscard]] bool clings_to_block() const { return is_base() && sealed_; }
@@ -242,11 +257,12 @@ private:
     ProgramState consensus_{ProgramState::running};
     ProgramState engine_{ProgramState::running};
     std::optional<Envelope> sealed_;  ///< built, and not head yet
-    bool committing_{false};          ///< the commit of sealed_ is running
-    BlockHash last_sealed_;           ///< the last block whose commit was acknowledged
-    bool was_set_back_{false};        ///< since it last inserted a block of its own
-    std::uint64_t fork_choices_{0};   ///< counts the events that wake a waiting stop
-    std::set<BlockHash> dropped_;     ///< by this node's L1
+    std::optional<Unpublished> unpublished_;
+    bool committing_{false};         ///< the commit of sealed_ is running
+    BlockHash last_sealed_;          ///< the last block whose commit was acknowledged
+    bool was_set_back_{false};       ///< since it last inserted a block of its own
+    std::uint64_t fork_choices_{0};  ///< counts the events that wake a waiting stop
+    std::set<BlockHash> dropped_;    ///< by this node's L1
     std::optional<Envelope> above_engine_;
     std::map<std::uint64_t, Envelope> without_state_;
     std::optional<Envelope> failed_insertion_;  ///< it stays in op-node's queue
