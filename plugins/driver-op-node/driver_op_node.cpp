@@ -102,6 +102,9 @@ public:
         explain_engine(call, status, newest);
         if (const auto obstacle = resets_.obstacle(now(), node_name()); !obstacle.empty())
             throw Failure(CONDUCTOR_BAD_CONFIG, obstacle);
+        // With --syncmode=execution-layer op-node shows its first block, but refuses a start until its second.
+        if (program() == admin::Program::op_node && status.has_head() && !status.has_safe_head())
+            throw Failure(CONDUCTOR_REMOTE_ERROR, "the consensus node has no safe head while it starts");
         return evidence_in(call, newest, status);
     }
 
@@ -112,6 +115,7 @@ private:
     struct Heads {
         conductor_block node, engine;
         std::uint64_t safe;  ///< the number of op-node's safe head
+        bool awaits_engine;  ///< as in admin::SyncStatus
     };
 
     // The status is read first, because a block reaches the engine before it shows there.
@@ -119,7 +123,7 @@ private:
         const auto status = sync_status(call);
         const auto engine = engine_head(call);
         check_reset(status, engine);
-        return Heads{status.unsafe, engine, status.safe.number};
+        return Heads{status.unsafe, engine, status.safe.number, status.awaits_engine()};
     } catch (const Failure&) {
         return std::nullopt;  // the post may work all the same
     }
@@ -152,16 +156,19 @@ private:
     // those of an override, and they may exist nowhere else.
     enum class Engine : std::uint8_t { ordinary, syncing, stateless_stored, stateless_unstored };
 
-    /// The one judgement of an engine that may not follow its node. `sample` is a number above `head`. Throws
-    /// if the engine or the log cannot tell.
-    Engine judge_engine(const conductor_call& call, std::uint64_t head, std::uint64_t sample) {
+    /// The one judgement of an engine that may not follow its node. `sample` is a number above `head`.
+    /// `awaited`: op-node is above it, and has not begun to derive. Throws if the engine or the log cannot
+    /// tell.
+    Engine judge_engine(const conductor_call& call, std::uint64_t head, std::uint64_t sample,
+                        bool awaited = false) {
         const auto sync = ask_about_engine(call, "eth_syncing");
         const bool claims_sync = sync.ok() && sync.kind() == CONDUCTOR_JSON_OBJECT;
         // op-reth claims a sync from each start until its first block. If that counted, the blocks that it has
         // lost in a crash would never be posted. In a real sync it stores blocks before it executes them.
+        // While it downloads the headers it shows no progress at all, and only op-node tells the two apart.
         if (claims_sync && sync.kind("/stages") == CONDUCTOR_JSON_ARRAY)
-            return has_headers_ahead(sync) || block_above(call, head, head + 1) ? Engine::syncing
-                                                                                : Engine::ordinary;
+            return awaited || has_headers_ahead(sync) || block_above(call, head, head + 1) ? Engine::syncing
+                                                                                           : Engine::ordinary;
         // op-geth claims a sync while it builds an index, and keeps the target of one that has failed. So its
         // claim never delays a repair that the log allows.
         const bool fetches = claims_sync &&
@@ -254,7 +261,7 @@ private:
             // A sync of op-reth leaves both heads where they were, which may be in the log.
             if (!apart && own == head && stored_.hash_at(call, head) && !stored_.hash_at(call, head + 2))
                 return;
-            found = judge_engine(call, head, std::max(own, head + 1));
+            found = judge_engine(call, head, std::max(own, head + 1), own > head && status.awaits_engine());
         } catch (const Failure&) {
             return;
         }
@@ -268,7 +275,7 @@ private:
     // Comes before a reset of an op-node that is above its engine, and throws if that reset would not help.
     void prepare_engine(const conductor_call& call, const Heads& heads) {
         const auto head = heads.engine.number;
-        const auto found = judge_engine(call, head, heads.node.number);
+        const auto found = judge_engine(call, head, heads.node.number, heads.awaits_engine);
         if (found == Engine::ordinary) return;
         if (found == Engine::syncing) throw Failure(CONDUCTOR_REMOTE_ERROR, syncing_obstacle(head));
         if (found == Engine::stateless_unstored) throw Failure(CONDUCTOR_REMOTE_ERROR, unstored_obstacle(head));

@@ -63,7 +63,7 @@ std::string status_at(Reached derivation) {
                hex_of(filled(at.hash)) + R"(","parentHash":")" + hex_of(filled(at.parent)) + "\"";
     };
     return R"({"unsafe_l2":)" + block({14, 0x11, 0x10}) + R"(,"l1origin":)" + block({3, 0xaa, 2}) +
-           R"(}},"safe_l2":)" + block({}) + R"(},"current_l1":)" + block(derivation) + "}}";
+           R"(}},"safe_l2":)" + block({0, 0x01, 0}) + R"(},"current_l1":)" + block(derivation) + "}}";
 }
 
 }  // namespace

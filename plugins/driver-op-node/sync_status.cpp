@@ -50,6 +50,10 @@ bool SyncStatus::has_head() const {
     return hash_of(unsafe) != conductor::Hash{};
 }
 
+bool SyncStatus::has_safe_head() const {
+    return hash_of(safe) != conductor::Hash{};
+}
+
 conductor::Hash hash_of(const conductor_block& block) {
     return std::to_array(block.hash);
 }

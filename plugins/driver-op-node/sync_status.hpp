@@ -30,6 +30,9 @@ struct SyncStatus {
     bool derives{true};          ///< false: its derivation has not begun, so `current_l1` is zero
 
     [[nodiscard]] bool has_head() const;
+    [[nodiscard]] bool has_safe_head() const;
+    /// It shows a head that it has only passed on to its engine, as with `--syncmode=execution-layer`.
+    [[nodiscard]] bool awaits_engine() const { return has_head() && !(has_safe_head() && derives); }
 };
 
 [[nodiscard]] conductor::Hash hash_of(const conductor_block& block);

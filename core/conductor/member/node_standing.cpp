@@ -303,6 +303,9 @@ void NodeStanding::fill(Instant now, report::Facts& facts) const {
     }
     facts.follows_reorganisations = of_protocol_;
     facts.receives_blocks = receives_blocks(now);
+    // As `behind`, it would count as a second node without gossip, and one deaf standby could depose a leader.
+    if (!facts.compat_go && answers_ && !testifies_ && !obstacle_.empty())
+        facts.continuation = peer_status::Continuation::cannot;
     // A node whose port fails can be neither stopped nor started. If that fault has reached all hosts, only the
     // last sequencer can continue the chain, and its commits are the only sign of that.
     if (facts.compat_go || !fit_offered_at_ || now >= *fit_offered_at_ + control::silence_limit) return;

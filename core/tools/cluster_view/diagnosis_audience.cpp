@@ -105,7 +105,7 @@ double lag_ms(const Diagnosis& d, const Member& member) {
 bool is_audience(const Diagnosis& d, const Member& member) {
     if (&member == d.leader || !member.listed || !member.report) return false;
     const auto& report = *member.report;
-    return report.head && !node_is_silent(member) && !report.fork.left &&
+    return report.head && !node_is_silent(member) && report.node_blocker.text.empty() && !report.fork.left &&
            (report.wrong_chain.empty() || report.chain_proven) &&
            (member.conductord || !is_behind(d.cluster, member));
 }

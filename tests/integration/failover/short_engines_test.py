@@ -1,5 +1,5 @@
 """Engines come back without their newest blocks, which only the log still has."""
-# ctest: COST 100
+# ctest: COST 130
 import unittest
 
 from rig.harness import until
@@ -76,6 +76,25 @@ class ShortEngines(HostsTest):
         standby.sim("restartEngine", 5, True)
         self.assert_told_to_wait("is syncing")
         self.assertNotIn("admin_resetDerivationPipeline", standby.sim("status")["cl_calls"])
+
+    def test_an_op_reth_that_downloads_headers_is_no_reserve_and_no_witness(self):
+        leader, syncing, other = self.hosts.roles()
+        syncing.sim("claimSync", reth_claim(0, 0))
+        syncing.sim("unstarted", True)
+        syncing.sim("restartEngine", height(syncing) - 1)
+        self.assert_told_to_wait("is syncing")
+        eventually(lambda: syncing.call("conductor_peerStatus")["continues"] == "cannot")
+        other.kill()
+        self.assert_stays(lambda: "blocks_unpublished" not in leader.ctl("status --output json", None).stdout, 18)
+        self.assertNotIn("admin_resetDerivationPipeline", syncing.sim("status")["cl_calls"])
+
+    def test_an_op_node_without_a_safe_head_is_not_chosen(self):
+        leader, unstarted, other = self.hosts.roles()
+        unstarted.sim("unstarted", True)
+        eventually(lambda: unstarted.call("conductor_peerStatus")["continues"] == "behind")
+        leader.sim("program", "cl", "dead")
+        self.await_block_from(other)
+        self.assertNotIn("admin_startSequencer", unstarted.sim("status")["cl_calls"])
 
     def test_an_idle_engine_of_another_kind_gets_no_remedy_of_op_geth(self):
         standby = next(host for host in self.hosts.all if host is not self.hosts.leader())
