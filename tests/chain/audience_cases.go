@@ -20,6 +20,7 @@ const (
 	laggingL1    = "l1-lag"
 	standbyFlags = "standby-flags"
 	hungImport   = "hung-import"
+	engineAway   = "engine-away"
 	wrongPorts   = "wrong-ports"
 	strays       = "strays"
 	behindNAT    = "nat"
@@ -32,7 +33,7 @@ const (
 )
 
 var audienceCases = []string{failedSigner, silentSplit, missedFork, flagsLost, blobsLost, keyChange, laggingL1, standbyFlags, hungImport,
-	wrongPorts, strays, behindNAT}
+	engineAway, wrongPorts, strays, behindNAT}
 
 // AudienceCase is one fault on a chain of its own.
 type AudienceCase struct {
@@ -56,7 +57,7 @@ func runAudience(s settings) bool {
 	for _, name := range audienceCases {
 		switch {
 		case s.onlyCase != "" && s.onlyCase != name:
-		case s.become[0] == opConductor && name != failedSigner && name != silentSplit && name != hungImport:
+		case s.become[0] == opConductor && name != failedSigner && name != silentSplit && name != hungImport && name != engineAway:
 			report("skipped: %s needs conductorctl", name)
 		case name == silentSplit || name == behindNAT:
 			passed = runWithFirewall(name) && passed
@@ -90,7 +91,7 @@ func playAudienceCase(s settings, name string) bool {
 		missedFork: (*AudienceCase).missFork, flagsLost: (*AudienceCase).loseFlags, blobsLost: (*AudienceCase).loseBlobs,
 		keyChange: (*AudienceCase).changeKey, laggingL1: (*AudienceCase).lagBehindL1, standbyFlags: (*AudienceCase).misconfigureStandbys,
 		hungImport: (*AudienceCase).hangImport, wrongPorts: (*AudienceCase).misdirectStandbys, strays: (*AudienceCase).bearStrays,
-		behindNAT: (*AudienceCase).failOverBehindNAT}[name]
+		engineAway: (*AudienceCase).loseEngineInImport, behindNAT: (*AudienceCase).failOverBehindNAT}[name]
 	return onNewChain(s, setup, func(c *Cluster) {
 		a := &AudienceCase{Cluster: c, leader: c.sequencer(), verifier: c.outsiders[0], audience: c.watchEngines()}
 		a.awaitVerifier()

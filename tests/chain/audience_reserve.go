@@ -126,3 +126,27 @@ func (a *AudienceCase) hangImport() {
 	a.restartNodeWith(a.leader, a.leader.toConductor.url)
 	a.finish()
 }
+
+// The demands hold whether op-node publishes a block before its import or after it.
+func (a *AudienceCase) loseEngineInImport() {
+	strike := func(what string) {
+		a.leader = a.sequencer()
+		a.awaitVerifier()
+		a.mark("the engine of %s, which leads, ends between a commit and its import, and %s", a.leader.id, what)
+		a.leader.toEngine.cut(importBlock)
+		a.testbed.watch(a.testbed.blockTime + 100*time.Millisecond)
+		a.leader.engine.stop()
+		a.restoreLinks()
+	}
+	strike("returns after 3 s")
+	a.testbed.watch(2500 * time.Millisecond)
+	a.revive(a.leader)
+	a.observe(25*time.Second, never)
+	a.demand(a.reportWait() <= 7500*time.Millisecond, "the verifier has had to ask its engine's peers for a block")
+
+	strike("stays away")
+	a.observe(50*time.Second, never)
+	a.demand(a.reportWait() <= 18*time.Second, "the verifier has waited for more than 18 s")
+	a.revive(a.leader)
+	a.finish()
+}

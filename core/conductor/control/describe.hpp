@@ -51,6 +51,7 @@ enum class Milestone : std::uint8_t {
     override_set,
     override_cleared,
     reorganised,
+    block_spared,
 };
 
 /// One log line. `event` is its stable key (docs/log-events.md), or empty.

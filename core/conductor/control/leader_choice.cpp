@@ -134,10 +134,33 @@ Fitness LeaderChoice::fitness(const LeaderInputs& in) const {
     return aged && !in_first_start ? Fitness::aged : Fitness::unhealthy;
 }
 
+// An op-node that publishes after its import repeats that import while its engine is away. A stop makes it drop
+// the block, and no other node can publish it. So the block timeout decides, as in op-conductor. An op-node
+// that publishes first has sent the block to the standbys long before it could count as dead.
+bool LeaderChoice::holds_only_copy(const LeaderInputs& in) const {
+    const auto& s = in.situation;
+    if (!has_produced() || !s.sequencing() || s.node_down() || s.protections.guards_commits || !s.head)
+        return false;
+    // Any other silence is op-node's own, unless the engine has only just returned.
+    if (!s.node.engine_silent && in.spared != s.head->number) return false;
+    // A standby without gossip would lack a published block too.
+    const bool told = std::ranges::any_of(
+        s.peers.rows, [](const auto& row) { return row.status.head && !row.status.gossip_missing; });
+    return told && !any_node_has(s.peers, *s.head, in.node_head >= s.head->number);
+}
+
+bool LeaderChoice::spares_only_copy(const LeaderInputs& in) const {
+    return holds_only_copy(in) && liveness(in, in.watch.idle_since()).dead();
+}
+
 NodeLiveness LeaderChoice::liveness(const LeaderInputs& in) const {
+    return liveness(in, holds_only_copy(in) ? std::nullopt : in.watch.idle_since());
+}
+
+NodeLiveness LeaderChoice::liveness(const LeaderInputs& in, std::optional<Instant> idle_since) const {
     return {in.now,
             {.situation = in.situation,
-             .idle_since = in.watch.idle_since(),
+             .idle_since = idle_since,
              .node_limit = in.settings.node_limit,
              .start_failed = in.starts.failure().has_value(),
              .was_handed_block = !by_chance_ && !has_produced()}};

@@ -25,6 +25,7 @@ struct LeaderInputs {
     std::optional<BlockNumber> node_head{};
     bool starting{false};    ///< a start is running
     Instant node_seen_at{};  ///< when the question for `node_head` was asked
+    BlockNumber spared{};    ///< the last block whose only copy this leader has waited for
 };
 
 /// Whether the leader's block timeout runs.
@@ -59,10 +60,14 @@ public:
     /// It selects the length of the block timeout.
     [[nodiscard]] Fitness fitness(const LeaderInputs& in) const;
     [[nodiscard]] NodeLiveness liveness(const LeaderInputs& in) const;
+    /// The node would count as dead, but it has the only copy of a block that it can still publish.
+    [[nodiscard]] bool spares_only_copy(const LeaderInputs& in) const;
     /// Equal texts mean equal behaviour. Only the model checker defines this.
     [[nodiscard]] std::string fingerprint(Instant now, const LeaderInputs& in) const;
 
 private:
+    [[nodiscard]] NodeLiveness liveness(const LeaderInputs& in, std::optional<Instant> idle_since) const;
+    [[nodiscard]] bool holds_only_copy(const LeaderInputs& in) const;
     [[nodiscard]] bool health_has_settled(const LeaderInputs& in) const;
     [[nodiscard]] Overdue what_is_overdue(const LeaderInputs& in) const;
     [[nodiscard]] bool may_be_outranked(const LeaderInputs& in, const peer_status::Rank& own) const;

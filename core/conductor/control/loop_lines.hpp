@@ -55,6 +55,17 @@ inline Line started_line(const Started& started, Term term) {
     return {Level::info, "started sequencer", "seq_start_ok", fields, milestone};
 }
 
+inline Line only_copy_line(BlockNumber block) {
+    const auto cause =
+        "its execution client does not respond, and no other node has block " + std::to_string(block.value());
+    return {Level::warn,
+            "no other node has the newest block, so the node gets its block timeout to publish it",
+            "block_spared",
+            {{"number", block.value()}},
+            Milestone::block_spared,
+            cause};
+}
+
 inline Line stopped_line(const Done& done) {
     constexpr auto milestone = Milestone::sequencer_stopped;
     if (done.already) return {Level::warn, "sequencer already stopped", "seq_stop_ok", {}, milestone};

@@ -173,7 +173,11 @@ void Policy::on(const NodeSeen& event) {
     if (event.head) s_.engine_is_slow = event.took >= silence_limit;
     const bool may_repair = settings_.added.repairs_active_node && s_.acts_as_leader() && !s_.overridden;
     const bool came_back_short = s_.sequencing() && s_.node.may_lead() && feed_.node_has_lost_blocks();
-    if (may_repair && came_back_short) s_.sibling = true;
+    // An engine that lacks only the spared block gets it from op-node within a second. If that has not happened
+    // by the block timeout, op-node is not repeating any import.
+    const bool imports_again =
+        term_ && event.head && event.head->next() == term_->spared && watch_.gave_up_in(now_) != s_.term;
+    if (may_repair && came_back_short && !imports_again) s_.sibling = true;
 }
 
 void Policy::on(const NodeDescribed& event) {
@@ -437,6 +441,10 @@ void Policy::review_leadership() {
     s_.has_successor = s_.awaits_turn = false;
     if (!term_) return;
     watch_.set_others(members_with_turns(s_.peers));
+    // The engine is back, but the last look at it may still be that of its silence. This counts only once.
+    if (s_.head && term_->spared != BlockNumber{} && term_->spared == s_.head->number &&
+        any_node_has(s_.peers, *s_.head, feed_.node_head() >= s_.head->number))
+        watch_.begin_anew(now_);
     auto avoided = failed_targets_.to_avoid(now_, s_.peers, settings_.succession.pace);
     const auto review = term_->choice.review(leader_inputs(), std::move(avoided));
     out_.poll = review.needs_reports;
@@ -444,6 +452,8 @@ void Policy::review_leadership() {
     s_.awaits_turn = term_->choice.verdict().awaits_turn;
     s_.may_hand_over = now_ >= transfer_allowed_at();
     if (!s_.may_hand_over) recheck_at_ = transfer_allowed_at();
+    if (spares_only_copy() && std::exchange(term_->spared, s_.head->number) != s_.head->number)
+        log(only_copy_line(s_.head->number));
     if (review.timed_out && !s_.has_successor) watch_.give_up(now_, s_.term, Overdue::commit);
 }
 

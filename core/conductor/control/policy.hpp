@@ -174,6 +174,9 @@ public:
     [[nodiscard]] bool awaits_certificate() const {
         return s_.acts_as_leader() && !s_.has_successor && term_->choice.verdict().awaits_certificate;
     }
+    [[nodiscard]] bool spares_only_copy() const {
+        return s_.acts_as_leader() && !s_.has_successor && term_->choice.spares_only_copy(leader_inputs());
+    }
     [[nodiscard]] bool starts_sequencer() const { return std::holds_alternative<Starting>(action_); }
     [[nodiscard]] bool stop_in_flight() const { return calls_.has<StopSequencer>(); }
     /// While this holds, the node must hear that it does not lead, or its stop could wait for ever.
@@ -192,6 +195,7 @@ private:
         BlockNumber inherited{};  ///< up to this block, the head moves by the work of earlier leaders
         StartRecord starts{};
         std::optional<Instant> settle_until{};  ///< no action begins until then, because a transfer may succeed
+        BlockNumber spared{};                   ///< the last block whose only copy it has waited for
         bool warned_two_active{false};
         bool refused_public_commit{false};
     };

@@ -69,7 +69,15 @@ StartInputs Policy::start_inputs() const {
 }
 
 LeaderInputs Policy::leader_inputs() const {
-    return {now_, settings_, s_, watch_, term_->starts, feed_.node_head(), runs<Starting>(), feed_.seen_at()};
+    return {now_,
+            settings_,
+            s_,
+            watch_,
+            term_->starts,
+            feed_.node_head(),
+            runs<Starting>(),
+            feed_.seen_at(),
+            term_->spared};
 }
 
 Instant Policy::transfer_allowed_at() const {

@@ -197,6 +197,9 @@ void LeadershipHistory::observe(const control::Line& line, const control::Situat
         case reorganised:
             add(EventKind::reorganisation, line.cause);
             return;
+        case block_spared:
+            add(EventKind::waits, line.cause);
+            return;
         case override_set:
         case override_cleared:
             add(line.milestone == override_set ? EventKind::override_on : EventKind::override_off, {}).by =

@@ -198,6 +198,7 @@ report::Report Member::full_report(const report::Facts& facts) const {
     if (now() < refusal_counts_until_) out.refused_commit = refused_commit_;
     out.stray_caller = stray_caller();
     out.starts_sequencer = policy.starts_sequencer();
+    out.spares_only_copy = policy.spares_only_copy();
     out.awaits_certificate = policy.awaits_certificate();
     if (const auto unheard = watch_.hearing().unheard(now()); unheard && !has_foreign_node())
         out.unheard_ms = *unheard / std::chrono::milliseconds{1};

@@ -348,6 +348,7 @@ struct Report {
     std::string stray_caller{};
     /// It leads although it fails a gate, because no other member has passed its own client certificates since.
     bool awaits_certificate{false};
+    bool spares_only_copy{false};    ///< it waits for its engine, because no other node has the newest block
     bool starts_sequencer{false};    ///< an attempt is under way
     bool stop_failed{false};         ///< its conductor has tried in vain to stop the sequencer that still runs
     bool publishes_unstored{false};  ///< this leader's node makes blocks and does not commit them
@@ -439,6 +440,7 @@ struct Report {
                                                                                  disk.slow_flush_ms);
         f("unheardMs", unheard_ms).unless_empty("strayCaller", stray_caller);
         f.unless_empty("awaitsCertificate", awaits_certificate);
+        f.unless_empty("sparesOnlyCopy", spares_only_copy);
         f.unless_empty("startsSequencer", starts_sequencer);
     }
     friend bool operator==(const Report&, const Report&) = default;

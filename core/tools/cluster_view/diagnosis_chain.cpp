@@ -273,6 +273,12 @@ void check_production(Diagnosis& d, const Member& producer) {
                   std::string{"Its node gets blocks that it does not commit. If it derives them from L1, the "
                               "sequencing window has expired: "} +
                       window_remedy + ". Otherwise restart " + producer.node_name() + " on " + id + "."};
+    if (report.spares_only_copy)
+        advice = {
+            Action::wait,
+            {},
+            {},
+            "Leadership moves at the block timeout, unless the execution client of " + id + " returns first."};
     const auto& refused = report.refused_commit;
     if (refused && refused->of_caller)
         advice =
@@ -281,6 +287,9 @@ void check_production(Diagnosis& d, const Member& producer) {
     d.add(Severity::stopped, Code::chain_stalled, &producer,
           "The sequencer of " + id + " is active, but " + (refused ? "no block is stored" : "builds no block") +
               (age ? "; the newest one came " + span_text(*age) + " ago." : ".") +
+              (report.spares_only_copy
+                   ? " No other node has that block, and a failover now would leave it unpublished."
+                   : "") +
               (report.lacks_l1 ? " Its node gets no blocks from L1." : "") +
               (refused ? " The conductor has just refused a commit: " + refused->error + "." : ""),
           cure(advice));

@@ -226,7 +226,8 @@ void check_node(Diagnosis& d, const Member& member, const Report& report) {
     if (engine_is_silent(member))
         d.add(Severity::warning, report.health == Health::unhealthy ? Code::unhealthy : Code::node_silent,
               &member,
-              "The execution client of " + id + " does not respond, although " + member.node_name() + " does.",
+              "The execution client of " + id + " does not respond, although " + member.node_name() + " does." +
+                  (report.spares_only_copy ? " A failover now would leave its newest block unpublished." : ""),
               advice_for_health(member), gates);
     // op-conductor names no cause, and is unhealthy on every stopped chain.
     else if (!report.health.empty() && report.health != Health::healthy && !consequence)

@@ -174,6 +174,7 @@ TEST_CASE(
     const auto silent_since = leader.now;
     const auto see_standby = [&](Duration seen_ago) {
         auto row = standby(peer_b, peer_status::Continuation::behind);
+        row.status.head = leader.policy.situation().head;
         row.asked_at = leader.now;
         row.status.node_seen = seen_ago;
         leader.see({row});
@@ -202,6 +203,7 @@ TEST_CASE("silence moves leadership once for a block, to a ready node that answe
     leader.answer("start", Done{});
     const auto stops_for = [&](peer_status::Continuation continuation, std::optional<Duration> seen_ago) {
         auto row = standby(peer_b, continuation);
+        row.status.head = leader.policy.situation().head;
         row.asked_at = leader.now;
         row.status.node_seen = seen_ago;
         leader.see({row});

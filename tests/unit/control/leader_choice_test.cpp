@@ -191,6 +191,43 @@ TEST_CASE("an election does not repeat a turn that the winner has not given up",
     CHECK((leader.choice.verdict().motive == Motive::out_of_turn) == counts);
 }
 
+TEST_CASE("a node with the only copy of its block is not dead", "[control][leader_choice]") {
+    LeaderFixture leader;
+    leader.choice.block_produced(leader.now, 1);
+    leader.node_head = BlockNumber{9};
+    leader.situation.node.silent_since = leader.now;
+    leader.situation.node.refuses = leader.situation.node.engine_silent = true;
+    auto& standby = leader.situation.peers.rows[0].status;
+    standby.head = block(9);
+    leader.now += 3s;
+    REQUIRE(leader.choice.spares_only_copy(leader.inputs()));
+    REQUIRE_FALSE(leader.choice.liveness(leader.inputs()).dead());
+
+    SECTION("a standby has the block") {
+        standby.head = block(10);
+    }
+    SECTION("no standby tells its head") {
+        standby.head.reset();
+    }
+    SECTION("the standby has no gossip") {
+        standby.gossip_missing = 5s;
+    }
+    SECTION("only op-node is silent") {
+        leader.situation.node.engine_silent = false;
+    }
+    SECTION("its own engine has the block") {
+        leader.node_head = BlockNumber{10};
+    }
+    SECTION("op-node does not sequence") {
+        leader.situation.sequencer = SequencerState{Active::no};
+    }
+    SECTION("the block is another leader's") {
+        leader.choice = {leader.now, {}, true};
+    }
+    CHECK(leader.choice.liveness(leader.inputs()).dead());
+    CHECK_FALSE(leader.choice.spares_only_copy(leader.inputs()));
+}
+
 TEST_CASE("a hung import does not excuse a successor from its certificate gate", "[control][leader_choice]") {
     LeaderFixture leader;
     leader.node_head = BlockNumber{9};

@@ -1,0 +1,51 @@
+"""The leader's engine goes away between a block's commit and its import (docs/design/control-loop.md#the-only-copy-of-a-block)."""
+# ctest: COST 60
+import unittest
+
+from rig.hosts import HostsTest, eventually
+
+
+class OnlyCopy(HostsTest):
+    def lose_engine(self, imports_first):
+        """Returns the leader and the standbys."""
+        hosts = self.make_hosts(block_ms=2000, CONTROL_BLOCK_TIMEOUT="0s").bootstrap()
+        hosts.await_readiness()
+        leader, *others = hosts.roles()
+        for host in hosts.all:
+            host.sim("importsFirst", imports_first)
+        for _ in range(2):
+            self.await_block_from(leader)
+        leader.sim("engineDiesInImport", True)
+        return leader, others
+
+    def test_an_engine_that_returns_loses_no_publication(self):
+        leader, others = self.lose_engine(imports_first=True)
+        self.expect_steady()
+        eventually(lambda: "event=block_spared" in leader.log())
+        problem = self.problem(others[0], "chain_stalled")
+        leader.sim("program", "el", "running")
+        self.assertIn("leave it unpublished", problem["text"])
+        self.assertEqual(problem["advice"]["action"], "wait")
+        for _ in range(2):
+            self.await_block_from(leader)
+        numbers = [block["number"] for block in self.hosts.ledger.blocks()]
+        self.assertEqual(numbers, list(range(numbers[0], numbers[-1] + 1)))
+        self.assert_prints(others[0].ctl("log"), "no other node has block")
+        self.assert_one_chain()
+
+    def test_an_engine_that_stays_dead_is_given_up_at_the_block_timeout(self):
+        _, others = self.lose_engine(imports_first=True)
+        self.await_block_from(*others)
+        self.assert_prints(others[0].ctl("log"), "no block has come for")
+        self.assert_one_chain()
+
+    def test_a_node_that_has_published_the_block_is_given_up_at_once(self):
+        leader, others = self.lose_engine(imports_first=False)
+        self.await_block_from(*others)
+        self.assert_prints(others[0].ctl("log"), "transfer leadership: its execution client does not respond")
+        self.assertNotIn("event=block_spared", leader.log())
+        self.assert_one_chain()
+
+
+if __name__ == "__main__":
+    unittest.main()
