@@ -102,8 +102,9 @@ foreach(seed IN ITEMS 2002 2244)
   set_tests_properties(sim_hosts_storm_${seed} PROPERTIES LABELS sim)
 endforeach()
 # A dead leader beside slow standbys; a standby that cannot build beside one that fails a gate. A silent port beside
-# op-conductor; a slow successor that lacks a block; two standbys that cannot build.
-foreach(seed IN ITEMS 1596 2664 2130 13975 17986 13519 18347)
+# op-conductor; a slow successor that lacks a block; two standbys that cannot build. An engine returns during a failed import.
+# A slow standby shows the newest block only at times. The only node comes back without that block.
+foreach(seed IN ITEMS 1596 2664 2130 13975 17986 13519 18347 2704354 5010553 5013908)
   add_test(NAME sim_hosts_twins_${seed} COMMAND sim_hosts --twins --seed ${seed})
   set_tests_properties(sim_hosts_twins_${seed} PROPERTIES TIMEOUT 900 LABELS sim)
 endforeach()
@@ -115,6 +116,17 @@ foreach(seed IN ITEMS 2 6 187 287 392 1093 1418 7117 7194 7234 7331 7691 7847 79
   add_test(NAME sim_hosts_long_outage_${seed} COMMAND sim_hosts --story long_outage --seed ${seed})
   set_tests_properties(sim_hosts_long_outage_${seed} PROPERTIES LABELS sim)
 endforeach()
+# Wrong URLs beside members without reports: an election, and a sound node that needs a second chance.
+foreach(seed IN ITEMS 70137 70871 70992 90578 90725 90918 100284 101010)
+  add_test(NAME sim_hosts_single_faults_${seed} COMMAND sim_hosts --story single_faults --setup no_reports --seed ${seed})
+  set_tests_properties(sim_hosts_single_faults_${seed} PROPERTIES LABELS sim)
+endforeach()
+# Two members that cannot start report as op-conductor does.
+add_test(NAME sim_hosts_single_faults_110478 COMMAND sim_hosts --story single_faults --seed 110478)
+add_test(NAME sim_hosts_one_sound_member_130525 COMMAND sim_hosts --story one_sound_member --seed 130525)
+# All conductors restart, and one has a neighbour's node.
+add_test(NAME sim_hosts_2720940 COMMAND sim_hosts --seed 2720940)
+set_tests_properties(sim_hosts_2720940 sim_hosts_single_faults_110478 sim_hosts_one_sound_member_130525 PROPERTIES LABELS sim)
 # Beside a cut link, only the member in the middle builds, and very slowly.
 add_test(NAME sim_hosts_slow_nodes_134 COMMAND sim_hosts --story slow_nodes --seed 134)
 # A standby has just died, and the other nodes are slow.

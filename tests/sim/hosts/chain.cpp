@@ -83,11 +83,26 @@ void Chain::reaches_users(const Block& block) {
     if (!fits(block, false)) return;
     const auto now = gossip_arrived_at = schedule_.now();
     if (block.number <= audience.highest) {
-        ++audience.replaced;
+        if (!missed_.contains(&block)) ++audience.replaced;
         return;
     }
-    audience = {now, std::max(audience.longest_gap, now - audience.last_block_at), now - block.built,
-                block.number, audience.replaced};
+    const auto missed_before = missed_.size();
+    for (const auto* below = find(block.parent); below->number > audience.highest; below = find(below->parent))
+        if (!below->published) missed_.insert(below);
+    const bool has_gap = missed_.size() > missed_before;
+    // Only the engine's peers have such a block. op-node asks them two block times after its head has last
+    // moved, and then at that interval.
+    const auto before = audience.last_block_at;
+    const auto period = 2 * slot_time.value_or(block_time);
+    auto at = std::max(now, before);
+    if (has_gap && now > before) at = before + ((now - before) / period + 1) * period;
+    audience = {at, std::max(audience.longest_gap, at - before), at - block.built, block.number,
+                audience.replaced};
+}
+
+unsigned Chain::unpublished() const {
+    return static_cast<unsigned>(std::ranges::count_if(
+        missed_, [](const Block* block) { return !block->published && !block->builder_died; }));
 }
 
 void Chain::status_arrived(const std::string& speaker, const std::string& listener) {

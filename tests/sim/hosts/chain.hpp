@@ -27,6 +27,7 @@ struct Block : payload::Envelope {
     bool unnoticed{false};     ///< it is orphaned, but a node learns that only by deriving the replacement
     bool invalid{false};       ///< every engine refuses it
     bool gossiped{false};      ///< its builder has signed and sent it
+    bool builder_died{false};  ///< before it could publish it
     bool without_fork{false};  ///< its builder lacks the fork of Chain::fork_at
     [[nodiscard]] peer_status::Head head() const { return {number, hash}; }
 };
@@ -46,6 +47,7 @@ public:
     [[nodiscard]] const Block* find(const BlockHash& hash) const;
     [[nodiscard]] const Block* find(const std::string& hex) const;
     void built_without_fork(const Block& block) { blocks_.at(block.hash).without_fork = true; }
+    void builder_died(const Block& block) { blocks_.at(block.hash).builder_died = true; }
     /// Whether the block is valid for a node that has the fork, or for one that lacks it.
     [[nodiscard]] bool fits(const Block& block, bool lacks_fork) const {
         return !fork_at || block.built < *fork_at || block.without_fork == lacks_fork;
@@ -55,11 +57,13 @@ public:
     void gossip(const Block& block) { blocks_.at(block.hash).gossiped = true; }
     /// Gossip has carried a published block to the nodes outside the cluster.
     void reaches_users(const Block& block);
+    /// The blocks that the users have missed, and that a living sequencer has never published.
+    [[nodiscard]] unsigned unpublished() const;
     /// What the users of the chain have seen.
     struct Audience {
-        Instant last_block_at{};
-        Duration longest_gap{};  ///< between two blocks; a story resets it
-        Duration lag{};          ///< of the last block behind the clock
+        Instant last_block_at{};  ///< in the future while they wait for the blocks of a gap
+        Duration longest_gap{};   ///< between two blocks; a story resets it
+        Duration lag{};           ///< of the last block behind the clock
         BlockNumber highest{};
         unsigned replaced{0};  ///< blocks that did not come above all earlier ones
     };
@@ -117,6 +121,7 @@ private:
     std::string alarm_;                      // since the last block
     std::string false_alarm_;
     std::string foreign_block_;
+    std::set<const Block*> missed_;                      // the users have got these from their engines' peers
     std::map<std::string, std::set<std::string>> told_;  // by overridden member: who could know
 };
 

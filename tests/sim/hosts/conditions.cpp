@@ -79,6 +79,10 @@ void set_on_node(Host& host, const Condition& /*condition*/) {
     host.node.*Flag = true;
 }
 
+void import_first(Host& host, const Condition& /*condition*/) {
+    host.node.imports_first = host.node.kind == NodeKind::op_node;
+}
+
 template <bool Host::* Check>
 void add_check(Host& host, const Condition& /*condition*/) {
     host.*Check = true;
@@ -104,6 +108,7 @@ struct Form {
     const char* text;
     Choice choice;
     void (*begin)(Host& host, const Condition& condition);
+    std::uint64_t one_in{0};  ///< not 0: it is drawn apart from the others, by one of so many seeds
 };
 
 using enum Condition::Kind;
@@ -130,6 +135,8 @@ constexpr auto forms = std::to_array<Form>({
     {certificate, "failing advice with a certificate", one_or_all, add_failing_advice},
     {short_report, "the last release's report", one_or_both_standbys, report_less<Reports::last_release>},
     {short_report, "op-conductor's answers", one_or_both_standbys, report_less<Reports::op_conductor>},
+    {late_publication, "a publication after the import", one_or_all, import_first, 3},
+    {no_reserve, "an engine's first sync", one_standby, set_on_node<&Node::engine_syncs>, 20},
 });
 
 Condition::Reach draw_reach(consensus::Random& random, Choice choice, Condition::Reach standby) {
@@ -163,16 +170,23 @@ Conditions draw_conditions(std::uint64_t seed) {
     using Reach = Condition::Reach;
     consensus::Random random{seed ^ 0x5747'4e44'494e'4753U};
     Conditions out(random.next() % 4);
+    const std::ranges::subrange usual{forms.begin(), std::ranges::find_if(forms, &Form::one_in)};
     auto kind = forms.front().kind;
     bool first = random.next() % 2 == 0;
     for (auto& condition : out) {
         if (&condition == out.data() || random.next() % 3 != 0)
-            kind = static_cast<Condition::Kind>(random.next() % (std::to_underlying(forms.back().kind) + 1U));
-        const auto rows = std::ranges::equal_range(forms, kind, {}, &Form::kind);
+            kind = static_cast<Condition::Kind>(random.next() % (std::to_underlying(usual.back().kind) + 1U));
+        const auto rows = std::ranges::equal_range(usual, kind, {}, &Form::kind);
         const auto form = static_cast<std::size_t>(rows.begin() - forms.begin()) + random.next() % rows.size();
         const auto standby = std::exchange(first, !first) ? Reach::first_standby : Reach::second_standby;
         condition = {kind, form, draw_reach(random, forms.at(form).choice, standby),
                      std::chrono::floor<std::chrono::milliseconds>(random.between(3s, 9s))};
+    }
+    for (auto form = usual.size(); form < forms.size(); ++form) {
+        const auto& row = forms.at(form);
+        if (random.next() % row.one_in != 0) continue;
+        out.push_back({row.kind, form,
+                       draw_reach(random, row.choice, first ? Reach::first_standby : Reach::second_standby)});
     }
     return out;
 }
@@ -187,6 +201,19 @@ std::string to_text(const Condition& condition) {
 
 bool keeps_from_building(const Condition& condition) {
     return forms.at(condition.form).begin == set_on_node<&Node::lacks_l1>;
+}
+
+bool has_certificate_gate(const Condition& condition) {
+    return forms.at(condition.form).begin == add_check<&Host::has_certificate_gate>;
+}
+
+bool answers_as_op_conductor(const Condition& condition) {
+    return forms.at(condition.form).begin == report_less<Reports::op_conductor>;
+}
+
+bool hides_head(const Condition& condition) {
+    return answers_as_op_conductor(condition) || condition.kind == wrong_url || condition.kind == slow_node ||
+           (condition.kind == no_reserve && !keeps_from_building(condition) && !fails_a_gate(condition));
 }
 
 bool fails_a_gate(const Condition& condition) {
@@ -208,7 +235,8 @@ void end_conditions(const Hosts& hosts) {
     for (auto* host : hosts) {
         auto& node = host->node;
         if (host->has_wrong_port()) restart_with_urls(*host, node, node);
-        host->has_stray_caller = node.lacks_l1 = node.fails_standing_gate = node.advice_fails = false;
+        host->has_stray_caller = node.lacks_l1 = node.fails_standing_gate = node.advice_fails =
+            node.engine_syncs = false;
         node.op_node.standing_delay = node.engine.standing_delay = {};
         host->reports = Reports::whole;
     }

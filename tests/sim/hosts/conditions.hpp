@@ -18,7 +18,8 @@ struct Condition {
         slow_node,
         no_reserve,
         certificate,
-        short_report
+        short_report,
+        late_publication
     };
     /// The hosts that have it, by their roles at its beginning.
     enum class Reach : std::uint8_t { leader, first_standby, second_standby, standbys, all };
@@ -30,11 +31,16 @@ struct Condition {
 };
 using Conditions = std::vector<Condition>;
 
-/// Up to three, and none for a quarter of the seeds.
+/// Up to three, and none for a quarter of the seeds. Some seeds draw the rows with a share of their own
+/// besides.
 [[nodiscard]] Conditions draw_conditions(std::uint64_t seed);
 [[nodiscard]] std::string to_text(const Condition& condition);
 /// Its hosts build nothing, although they pass their gates.
 [[nodiscard]] bool keeps_from_building(const Condition& condition);
+[[nodiscard]] bool has_certificate_gate(const Condition& condition);
+[[nodiscard]] bool answers_as_op_conductor(const Condition& condition);
+/// Its hosts may report no recent head of the cluster's chain.
+[[nodiscard]] bool hides_head(const Condition& condition);
 [[nodiscard]] bool fails_a_gate(const Condition& condition);
 
 /// The cluster must be running, with its leader first in `hosts`. This takes a few seconds.

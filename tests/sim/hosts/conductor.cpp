@@ -26,7 +26,7 @@ member::Settings seeded(member::Settings settings, World& world) {
 void drop_newer_keys(report::Report& report) {
     report.unheard_ms.reset();
     report.stray_caller.clear();
-    report.awaits_certificate = report.starts_sequencer = false;
+    report.awaits_certificate = report.starts_sequencer = report.spares_only_copy = false;
 }
 
 }  // namespace

@@ -10,6 +10,8 @@ constexpr Duration node_latency = std::chrono::microseconds{500};
 
 const control::Failed no_connection{control::FailureKind::unreachable, "connection refused"};
 const control::Failed no_response{control::FailureKind::timed_out, "context deadline exceeded"};
+constexpr const char* engine_syncs =
+    "the execution client is syncing from its peers; wait until it has caught up";
 
 bool goes_to_engine(const control::Task& task) {
     return std::holds_alternative<control::AskHead>(task) || std::holds_alternative<control::AskBlock>(task) ||
@@ -21,6 +23,7 @@ peer_status::ChainIdentity identity_of(const Node& node) {
 }
 
 const Block& reported_head(const Node& node) {
+    if (node.engine_syncs) return node.chain().genesis();
     return node.engine_shows != nullptr && !node.tells_own_head ? *node.engine_shows : node.newest();
 }
 
@@ -66,7 +69,10 @@ void Driver::finish(const control::Task& task, Instant until, const TakeAnswer& 
     if (process_.world.schedule.now() > until) return done(no_response);
     const bool changes = std::holds_alternative<control::StartSequencer>(task) ||
                          std::holds_alternative<control::StopSequencer>(task);
-    if (changes && node_.committing())
+    const bool stops = std::holds_alternative<control::StopSequencer>(task);
+    const bool posts = std::holds_alternative<control::PostPayload>(task);
+    if ((changes && node_.committing()) || (stops && node_.holds_stop()) ||
+        (posts && node_.imports_unpublished()))
         return process_.later(10 * node_latency, [this, task, until, done] { finish(task, until, done); });
     const auto result = answer(task);
     const auto* failed = std::get_if<control::Failed>(&result);
@@ -94,6 +100,7 @@ control::Answer Driver::answer(const control::Task& task) {
         log_.fetched = engine_.at(fetch->block.number);
         if (log_.fetched != nullptr && log_.fetched->hash == fetch->block.hash) return control::Done{};
     } else {
+        if (node_.engine_syncs) return control::Failed{FailureKind::remote_error, engine_syncs};
         if (std::exchange(node_.above_engine, false))
             return control::Failed{FailureKind::remote_error, "op-node must reset first"};
         const auto number = std::get<control::PostPayload>(task).number;
@@ -126,6 +133,7 @@ bool Driver::has_dropped_blocks() const {
 void Driver::read_evidence(const control::Link& newest, EvidenceDone done) {
     call_for_status([this, newest, done = std::move(done)](const Failure& failure) {
         if (failure || !node_.up()) return done(failure.value_or(no_connection));
+        if (node_.engine_syncs) return done(control::Failed{control::FailureKind::bad_config, engine_syncs});
         if (node_.headless) return done(control::Failed{control::FailureKind::remote_error, "no head"});
         member::Evidence evidence{.of_protocol = node_.gives_evidence};
         if (has_dropped_blocks() && node_.newest().head() == newest.block)

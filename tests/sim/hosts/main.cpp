@@ -177,6 +177,7 @@ int run_seeds(const Options& options) {
         ++ran;
         if (run.violation.empty()) {
             ++endings[run.ending];
+            if (run.ending == lucky_ending) std::cout << "  " << lucky_ending << ": seed " << seed << '\n';
             continue;
         }
         ++failed;

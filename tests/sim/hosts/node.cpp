@@ -12,6 +12,7 @@ using namespace std::chrono_literals;
 namespace {
 
 constexpr Duration oldest_gossip = 60s;
+constexpr Duration longest_import = 10s;  // op-node's limit for a call to its engine
 
 }  // namespace
 
@@ -36,13 +37,15 @@ Duration Node::slot_time() const {
 void Node::kill() {
     host_.world.disturb();
     ++run_;
+    for (const auto* block : {sealed_, unpublished_})
+        if (block != nullptr) host_.chain.builder_died(*block);
     up_ = active_ = overridden_ = committing_ = stalled = unhealthy = withholds_ = imports_nothing = false;
     failing_stops = refusals_ = 0;
     imports_own_ = dies_after_commit = false;
     own_import_time = next_import_time = {};
     op_node.frozen_until = engine.frozen_until = {};
     engine_down = headless = above_engine = false;
-    sealed_ = rewound_to_ = engine_shows = nullptr;
+    sealed_ = unpublished_ = rewound_to_ = engine_shows = nullptr;
     stop_waits_ = false;
 }
 
@@ -141,7 +144,7 @@ void Node::resync(const Block& last) {
 // Base's node clings to a block whose commit has failed.
 bool Node::sound() const {
     const bool clings = kind == NodeKind::base && sealed_ != nullptr && !committing_;
-    return up_ && !stalled && !engine_down && !headless && !clings && !frozen() &&
+    return up_ && !stalled && !engine_down && !engine_syncs && !headless && !clings && !frozen() &&
            own_import_time == Duration::zero();
 }
 
@@ -169,6 +172,7 @@ const Block* Node::at(BlockNumber number) const {
 }
 
 const Block* Node::shown_at(BlockNumber number) const {
+    if (engine_syncs && number != BlockNumber{}) return nullptr;
     if (engine_shows == nullptr) return at(number);
     const auto* block = engine_shows;
     while (block->number > number) block = host_.chain.find(block->parent);
@@ -226,8 +230,12 @@ control::Answer Node::stop() {
     }
     if (kind == NodeKind::base && sealed_ != nullptr)
         return control::Failed{FailureKind::timed_out, "context deadline exceeded"};
-    sealed_ = nullptr;
+    sealed_ = unpublished_ = nullptr;
     return control::Done{!was_active && kind != NodeKind::kona, head().hash};
+}
+
+bool Node::holds_stop() const {
+    return unpublished_ != nullptr && host_.awake() && host_.conductor->claims_leadership();
 }
 
 control::Answer Node::override_conductor() {
@@ -291,7 +299,7 @@ void Node::keep_slots() {
     schedule.after(50ms, [this] { keep_slots(); });
     if (!active_ || committing_ || schedule.now() < std::max(head().built + slot_time(), retry_at_)) return;
     if (kind == NodeKind::base && sealed_ != nullptr) return;
-    if (kind != NodeKind::op_node && schedule.now() < engine.frozen_until && !imports_own_)
+    if (kind != NodeKind::op_node && schedule.now() < engine.frozen_until && !imports_own_ && !above_engine)
         return seal_in_stalled_engine();
     rebuilds_ = true;
     seal();
@@ -307,8 +315,8 @@ void Node::seal_in_stalled_engine() {
 }
 
 void Node::seal() {
-    if (!active_ || committing_ || imports_own_ || stalled || above_engine || engine_down || headless ||
-        lacks_l1 || frozen())
+    if (!active_ || committing_ || imports_own_ || unpublished_ != nullptr || stalled || above_engine ||
+        engine_down || headless || lacks_l1 || frozen())
         return;
     if (host_.world.schedule.now() < building_since_ + next_build_time()) return;
     rebuilds_ = rebuilds_ || next_build_time() > block_time;
@@ -347,6 +355,11 @@ void Node::committed(bool stored) {
     if (!stored && kind == NodeKind::op_node) retry_at_ = host_.world.schedule.now() + 1s;
     if (!stored && kind != NodeKind::kona) return;
     if (!stored) host_.chain.ledger.commit_failed(to_hex(sealed_->hash));
+    if (imports_first) {
+        unpublished_ = std::exchange(sealed_, nullptr);
+        const auto time = std::max(slot_time() / 4, take_import_time(*unpublished_));
+        return import_unpublished(host_.world.schedule.now() + time);
+    }
     publish(*std::exchange(sealed_, nullptr));
     if (!stored || overridden_) host_.chain.block_was_not_stored();
 }
@@ -359,21 +372,60 @@ void Node::repeat_commit() {
 }
 
 void Node::publish(const Block& block) {
+    stop_waits_ = block.invalid || block.parent != head().hash;
+    import_own(block);
+    announce(block);
+}
+
+void Node::announce(const Block& block) {
     host_.say("publishes block " + std::to_string(block.number.value()) + " " +
               to_hex(block.hash).substr(0, 8));
     if (lacks_fork) host_.chain.built_without_fork(block);
     host_.chain.publish(host_.id, block);
     building_since_ = host_.world.schedule.now();
-    stop_waits_ = block.invalid || block.parent != head().hash;
-    import_own(block);
     const bool too_old = !publishes_old_blocks && block.built + oldest_gossip < host_.world.schedule.now();
     if (!signer_fails && !misses_key_change && !too_old) gossip(block);
 }
 
-void Node::import_own(const Block& block) {
+Duration Node::take_import_time(const Block& block) {
     const auto usual = imports_own_late && block.number.value() % 10 == 0 ? 4s : own_import_time;
     if (next_import_time > usual) host_.world.disturb();
-    const auto time = std::max(usual, std::exchange(next_import_time, {}));
+    return std::max(usual, std::exchange(next_import_time, {}));
+}
+
+void Node::import_unpublished(Instant done_at) {
+    imports_own_ = true;
+    await_import(done_at, host_.world.schedule.now() + longest_import);
+}
+
+// A failed import is repeated each second, without a commit. If the head moves meanwhile, as by a post of that
+// block, or the engine refuses the block, it is never published.
+void Node::await_import(Instant done_at, Instant given_up_at) {
+    auto& schedule = host_.world.schedule;
+    const auto later = [&](Duration wait, std::function<void()> work) {
+        schedule.after(wait, [this, run = run_, block = unpublished_, work = std::move(work)] {
+            if (run == run_ && block == unpublished_) work();
+        });
+    };
+    const auto ends_at = std::max({done_at, engine.frozen_until, op_node.frozen_until});
+    const auto now = schedule.now();
+    if (now < std::min(ends_at, given_up_at) && !engine_down)
+        return later(std::min<Duration>(ends_at - now, 100ms),
+                     [=, this] { await_import(done_at, given_up_at); });
+    imports_own_ = false;
+    rebuilds_ = rebuilds_ || now > unpublished_->built + slot_time();
+    if (now < ends_at || engine_down || above_engine)
+        return later(1s, [=, this] { import_unpublished(done_at); });
+    const auto& block = *std::exchange(unpublished_, nullptr);
+    if (block.invalid || block.parent != head().hash) return;
+    stop_waits_ = false;
+    insert(block);
+    announce(block);
+    if (overridden_) host_.chain.block_was_not_stored();
+}
+
+void Node::import_own(const Block& block) {
+    const auto time = take_import_time(block);
     if (time == Duration::zero() || kind == NodeKind::kona) return insert(block);
     imports_own_ = rebuilds_ = true;
     host_.world.schedule.after(time, [this, &block, run = run_] {

@@ -107,7 +107,11 @@ public:
     /// When its conductor last acknowledged a block.
     [[nodiscard]] Instant committed_at() const { return committed_at_; }
     /// Calls that change it wait meanwhile.
-    [[nodiscard]] bool committing() const { return committing_; }
+    [[nodiscard]] bool committing() const { return committing_ || imports_unpublished(); }
+    /// With `imports_first`: the import of its own block is running.
+    [[nodiscard]] bool imports_unpublished() const { return unpublished_ != nullptr && imports_own_; }
+    /// That import has failed, and a stop waits for its repetition while the conductor claims to lead.
+    [[nodiscard]] bool holds_stop() const;
 
     const NodeKind kind;
     bool gossips{true};               ///< it sends and receives blocks
@@ -124,27 +128,29 @@ public:
     const Block* distrusted{nullptr};  ///< its L1 endpoint wrongly lacks the origin of this block
     const Block* engine_shows{nullptr};  ///< the head of a replaced branch, until the node gets a new head
     bool tells_own_head{true};           ///< its driver then reports op-node's head, as the bundled ones do
-    bool builder_down{false};            ///< its rollup-boost is partially healthy
-    bool imports_nothing{false};         ///< its engine takes no block of another node
-    bool stalled{false};                 ///< it responds, but builds nothing
-    bool unhealthy{false};               ///< its health check fails
-    bool engine_down{false};             ///< op-node responds, and its engine does not
-    bool headless{false};                ///< op-node is in a reset that does not end
-    bool gate_fails{false};              ///< as `unhealthy`, for a reason outside of the node
-    bool looks_stale{false};             ///< its safe head is old, or the clock of its host is ahead
-    bool custom_gate_fails{false};       ///< a second check fails, which does not hide an old head
-    bool fails_standing_gate{false};     ///< the same, as a standing condition
-    bool signer_down{false};             ///< see lose_signer()
-    bool advice_fails{false};            ///< see Host::has_certificate_advice
-    bool lacks_l1{false};                ///< it builds nothing, and its check calls it degraded
-    bool dies_after_commit{false};       ///< once, before it has published that block
-    Duration next_import_time{};         ///< once, in place of `own_import_time`
-    bool imports_late{false};            ///< it needs 3 s for every tenth block of another node
-    bool imports_own_late{false};        ///< and 4 s for every tenth of its own
-    bool has_heavy_blocks{false};        ///< every sixth block needs three block times
-    bool seals_alike{false};             ///< after a failed commit it always seals the same block again
-    Duration own_import_time{};          ///< of each own block, after it has been gossiped
-    Duration gossip_delay{};             ///< blocks of other nodes reach it so much later
+    bool imports_first{false};           ///< an op-node publishes a block only after its engine has imported it
+    bool engine_syncs{false};       ///< its engine makes its first sync, and shows block 0 below op-node's head
+    bool builder_down{false};       ///< its rollup-boost is partially healthy
+    bool imports_nothing{false};    ///< its engine takes no block of another node
+    bool stalled{false};            ///< it responds, but builds nothing
+    bool unhealthy{false};          ///< its health check fails
+    bool engine_down{false};        ///< op-node responds, and its engine does not
+    bool headless{false};           ///< op-node is in a reset that does not end
+    bool gate_fails{false};         ///< as `unhealthy`, for a reason outside of the node
+    bool looks_stale{false};        ///< its safe head is old, or the clock of its host is ahead
+    bool custom_gate_fails{false};  ///< a second check fails, which does not hide an old head
+    bool fails_standing_gate{false};  ///< the same, as a standing condition
+    bool signer_down{false};          ///< see lose_signer()
+    bool advice_fails{false};         ///< see Host::has_certificate_advice
+    bool lacks_l1{false};             ///< it builds nothing, and its check calls it degraded
+    bool dies_after_commit{false};    ///< once, before it has published that block
+    Duration next_import_time{};      ///< once, in place of `own_import_time`
+    bool imports_late{false};         ///< it needs 3 s for every tenth block of another node
+    bool imports_own_late{false};     ///< and 4 s for every tenth of its own
+    bool has_heavy_blocks{false};     ///< every sixth block needs three block times
+    bool seals_alike{false};          ///< after a failed commit it always seals the same block again
+    Duration own_import_time{};       ///< of each own block
+    Duration gossip_delay{};          ///< blocks of other nodes reach it so much later
     Program op_node, engine;
     const Duration import_time;
     Duration build_time;                ///< of each block; a stop discards the work
@@ -163,7 +169,11 @@ private:
     [[nodiscard]] Duration next_build_time() const;
     [[nodiscard]] bool is_busy_with(const Block& block);
     void commit();
+    [[nodiscard]] Duration take_import_time(const Block& block);
     void import_own(const Block& block);
+    void import_unpublished(Instant done_at);
+    void await_import(Instant done_at, Instant given_up_at);
+    void announce(const Block& block);
     void gossip(const Block& block);
     void committed(bool stored);
     void repeat_commit();
@@ -174,8 +184,9 @@ private:
     void works();
 
     Host& host_;
-    std::vector<const Block*> blocks_;  // by number
-    const Block* sealed_{nullptr};      // built, and not published yet
+    std::vector<const Block*> blocks_;   // by number
+    const Block* sealed_{nullptr};       // built, and not published yet
+    const Block* unpublished_{nullptr};  // committed, and waiting for its import
     const Block* rewound_to_{nullptr};
     const Block* importing_{nullptr};
     Instant imported_at_{};

@@ -24,8 +24,12 @@ bool has(const Script& script, Blow::Kind kind) {
     return std::ranges::count(script.faults, kind, &Blow::kind) > 0;
 }
 
+// One with a wrong URL looks as fit, if it tells only what op-conductor does.
 bool has_standby_without_l1(const Script& script) {
-    return std::ranges::any_of(script.conditions, keeps_from_building);
+    const auto& all = script.conditions;
+    return std::ranges::any_of(all, keeps_from_building) ||
+           (std::ranges::contains(all, Condition::Kind::wrong_url, &Condition::kind) &&
+            std::ranges::any_of(all, answers_as_op_conductor));
 }
 
 // On every standby that could take over.
@@ -34,7 +38,8 @@ bool fails_gate_on_standby(const Script& script) {
         std::ranges::count(script.conditions, Condition::Kind::no_reserve, &Condition::kind);
     const auto wrong_urls = std::ranges::count(script.conditions, Condition::Kind::wrong_url, &Condition::kind);
     return has(script, Backdrop::Kind::common_gate) ||
-           (std::ranges::any_of(script.conditions, fails_a_gate) && no_reserves + wrong_urls > 1);
+           (std::ranges::any_of(script.conditions, fails_a_gate) &&
+            (no_reserves + wrong_urls > 1 || script.faults.size() > 1));
 }
 
 bool blocks_the_stop(const Backdrop& port) {
@@ -57,7 +62,10 @@ Duration slowest_call(const Script& script) {
 // op-conductor moves leadership in a circle, and may spare the only fast node, so a whole start counts.
 Duration allowance_for_ports(const Script& script) {
     const auto call = slowest_call(script);
-    return std::max(small_difference, has(script, Backdrop::Kind::common_gate) ? 4 * call + 3s : call * 5 / 2);
+    const auto calls =
+        script.node == NodeKind::op_node ? 4 : 5;  // the leader waits for the stop of other nodes
+    return std::max(small_difference,
+                    has(script, Backdrop::Kind::common_gate) ? calls * call + 3s : call * 5 / 2);
 }
 
 // Each of these costs Base's node with either program, if it meets the sequencer while that builds a block.
@@ -65,8 +73,31 @@ std::size_t lasting_blows(const Script& script) {
     using enum Blow::Kind;
     return static_cast<std::size_t>(std::ranges::count_if(script.faults, [](const Blow& blow) {
         return blow.kind == conductor_killed || blow.kind == conductor_frozen || blow.kind == node_frozen ||
-               blow.kind == engine_frozen;
+               blow.kind == engine_frozen || (blow.kind == conductor_stalls && blow.lasts > 1250ms);
     }));
+}
+
+bool fails_for_good(const Backdrop& port) {
+    return port.is_of_port() && port.kind != Backdrop::Kind::slow_port;
+}
+
+// The leader spares the only copy of a block only until its block timeout, while it passes its gates, and while
+// a standby tells its head. The failover after a short stall may meet a commit.
+bool may_lose_publication(const Script& script) {
+    using enum Backdrop::Kind;
+    using enum Blow::Kind;
+    const auto is_bad_engine = [](const Backdrop& port) { return is_bad_port(port) && port.of_engine; };
+    const auto hidden = std::ranges::fold_left(script.conditions, 0, [](int sum, const Condition& one) {
+        return sum + (!hides_head(one) ? 0 : one.reach == Condition::Reach::standbys ? 2 : 1);
+    });
+    const bool outlasts_timeout = std::ranges::any_of(script.faults, [&](const Blow& blow) {
+        const bool has_less_time = script.slot_time < 2s || has(script, pauses) || has(script, heavy_blocks);
+        return blow.passes() && blow.lasts > (has_less_time ? 5s : 8s);
+    });
+    const bool lacks_gossip = has(script, no_peers) || has(script, late_gossip);
+    return outlasts_timeout || hidden > (lacks_gossip ? 0 : 1) ||
+           std::ranges::any_of(script.backgrounds, is_bad_engine) || has(script, signer_down) ||
+           has(script, peers_lost) || has(script, conductor_stalls);
 }
 
 }  // namespace
@@ -81,11 +112,15 @@ std::string listed_difference(Script script, const Figures& own, const Figures& 
     if (script.node == NodeKind::kona && (unstoppable || has(script, conductor_frozen)))
         return "listed: kona-node cannot be stopped";
     if (own.replaced > twin.replaced) return {};
+    if (misses_more(own, twin) && !(may_lose_publication(script) && own.unpublished == twin.unpublished + 1))
+        return {};
     if (own.rival_left && (unstoppable || has(script, conductor_restarted)))
         return "listed: a conflicting block is refused";
     if (own.stuck > std::max(twin.stuck, lasting_blows(script))) return {};
-    if ((has(script, peers_lost) || has(script, signer_down)) && slowest_call(script) >= 3s)
-        return "listed: lost peers beside a very slow port";
+    // A second fault may leave only the standby without peers.
+    const bool may_lose_peers = has(script, peers_lost) || has(script, signer_down) ||
+                                (has(script, no_peers) && script.faults.size() > 1);
+    if (may_lose_peers && slowest_call(script) >= 3s) return "listed: lost peers beside a very slow port";
     if (fails_gate_on_standby(script) &&
         (has(script, no_peers) || has(script, peers_lost) || has(script, signer_down)))
         return "listed: lost peers beside a common gate";
@@ -96,13 +131,18 @@ std::string listed_difference(Script script, const Figures& own, const Figures& 
     if (fails_over_early && std::ranges::any_of(script.backgrounds, is_bad_port))
         return "listed: a short stall";
 
-    // Under such a gate the two programs move leadership at other moments, and either may have the last node
-    // that can be started.
+    // After a fault or under a failing gate, the two programs move leadership at other moments, and either may
+    // have the last node that can be started.
     if (own.stopped && has(script, flapping_gate) && std::ranges::any_of(script.backgrounds, is_bad_port))
         return "listed: no node can be started";
-    // A call that meets a pause of 5 s then exceeds the timeout of either program.
-    if (own.stopped && has(script, pauses) && slowest_call(script) > 5s)
+    const bool has_stood = own.stopped || own.gap > 25s;
+    const auto bars_starts = [&](const Backdrop& port) {
+        return fails_for_good(port) && (has_stood || (port.spread == Spread::all && !port.of_engine));
+    };
+    if (!script.faults.empty() && std::ranges::any_of(script.backgrounds, bars_starts))
         return "listed: no node can be started";
+    // A call that meets a pause of 5 s then exceeds the timeout of either program.
+    if (has(script, pauses) && slowest_call(script) > 5s && has_stood) return "listed: no node can be started";
 
     const bool waits_for_stop = script.node != NodeKind::op_node;
     const bool frozen_then_election = (has(script, node_frozen) || has(script, engine_frozen)) &&
@@ -115,43 +155,58 @@ std::string listed_difference(Script script, const Figures& own, const Figures& 
     if (has_standby_without_l1(script) && !only_slow_import && own.gap < twin.gap + wasted_turn &&
         own.lag <= twin.lag + wasted_turn)
         return "listed: a standby without L1";
+    const bool awaits_certificate =
+        has(script, signer_down) && std::ranges::any_of(script.conditions, has_certificate_gate);
     const bool stalls = has(script, node_stalls) || has(script, engine_stalls);
     const bool freezes = has(script, node_frozen) || has(script, engine_frozen) || has(script, pauses);
     // Leadership goes to a node whose stop still waits for a stalled seal, or for a commit that has failed.
     const bool leads_while_stopping = (has(script, transfer) && (stalls || freezes)) ||
                                       (has(script, conductor_restarted) && fails_gate_on_standby(script));
-    const bool unanswered = unstoppable || (waits_for_stop && leads_while_stopping);
+    // op-conductor has begun its stop before the freeze, because a gate fails.
+    const bool stops_later = (has(script, node_frozen) || has(script, engine_frozen)) &&
+                             (has(script, common_gate) || has(script, flapping_gate) || awaits_certificate);
+    const bool unanswered = unstoppable || (waits_for_stop && (leads_while_stopping || stops_later));
     // If every port hangs, the last sequencer builds until its leader gives up on the stop. op-conductor waits
     // longer for that, so its chain stops later.
     const bool wait_counts = waits_for_stop || (own.stopped && twin.stopped);
-    const auto bound = allowance_for_ports(script) + (unanswered && wait_counts ? stop_timeout : 0s);
+    const auto bound = allowance_for_ports(script) + (unanswered && wait_counts ? stop_timeout : 0s) +
+                       (misses_more(own, twin) ? 2 * script.slot_time : 0s);
     if (own.gap >= twin.gap + bound || own.lag >= twin.lag + bound) return {};
     if (own.stuck > twin.stuck) return "listed: a fault during a block";
+    if (misses_more(own, twin)) return "listed: an unpublished block";
     if (unanswered) return "listed: an unanswered stop";
     if (std::ranges::any_of(script.backgrounds, is_bad_port)) return "listed: a slow or failing port";
     if (has(script, flapping_gate) && !has(script, node_killed)) return "listed: the rate limit";
     if ((!waits_for_stop && stalls) || has(script, engine_restarts)) return "listed: a false suspicion";
     if (fails_over_early) return "listed: a short stall";
     const bool coincide = script.faults.size() == 2 && script.faults.front().at == script.faults.back().at;
-    if (coincide && has(script, slow_block)) return "listed: a slow block after a failover";
+    if (coincide && (has(script, slow_block) || has(script, heavy_blocks)))
+        return "listed: a slow block after a failover";
+    // Such a chain is behind the clock already, and never makes up for the block that is built again.
+    if (has(script, heavy_blocks) && has(script, pauses) && !script.faults.empty() && own.gap <= twin.gap + 1s)
+        return "listed: a slow block after a failover";
+    if (awaits_certificate && own.gap < twin.gap + 3s) return "listed: a certificate may have expired";
+    if (has(script, no_peers) && has(script, conductor_restarted))
+        return "listed: a standby without peers is elected";
     return {};
 }
 
 unsigned counted_with(const std::string& kind) {
     static const std::map<std::string, unsigned> counts{
-        {"listed: a conflicting block is refused", 13},
-        {"listed: a false suspicion", 2},
-        {"listed: a fault during a block", 4},
+        {"listed: a conflicting block is refused", 155},
+        {"listed: a false suspicion", 5},
+        {"listed: a fault during a block", 28},
         {"listed: a frozen node is elected", 1},
-        {"listed: a short stall", 2},
-        {"listed: a slow or failing port", 43},
-        {"listed: a standby without L1", 1},
-        {"listed: an unanswered stop", 12},
-        {"listed: kona-node cannot be stopped", 6},
-        {"listed: lost peers beside a common gate", 3},
-        {"listed: lost peers beside a very slow port", 21},
-        {"listed: no node can be started", 2},
-        {"listed: the rate limit", 1},
+        {"listed: a short stall", 25},
+        {"listed: a slow or failing port", 182},
+        {"listed: a standby without L1", 26},
+        {"listed: an unanswered stop", 46},
+        {"listed: an unpublished block", 4},
+        {"listed: kona-node cannot be stopped", 34},
+        {"listed: lost peers beside a common gate", 18},
+        {"listed: lost peers beside a very slow port", 135},
+        {"listed: no node can be started", 20},
+        {"listed: the rate limit", 6},
     };
     return counts.contains(kind) ? counts.at(kind) : 0;
 }

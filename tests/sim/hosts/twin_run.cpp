@@ -35,6 +35,7 @@ public:
         Duration last = 10s;  // all backgrounds have spread by then
         for (const auto& fault : script_.faults) {
             run_until(last = fault.at);
+            if (fault.lasts / 3ms % 2 == 0) await_import();
             world_.say("FAULT: " + to_text(fault));
             const auto by_role = std::ranges::find(hosts_, fault.on_leader ? producer_ : &standby());
             struck_.push_back(fault.host.value_or(by_role - hosts_.begin()));
@@ -63,7 +64,8 @@ private:
                 rivals > 0,
                 script_.node == NodeKind::base ? rivals : 0,
                 misplaced_,
-                struck_};
+                struck_,
+                world_.chains.front().unpublished()};
     }
     [[nodiscard]] bool is_decided() const { return decided_ && decided_(figures()); }
     [[nodiscard]] Instant now() const { return world_.schedule.now(); }
@@ -82,6 +84,13 @@ private:
         if (world_.one_in(2)) std::swap(hosts_[1], hosts_[2]);
         world_.actors.sleep(begins_ - now());
         begin_conditions(script_.conditions, hosts_);
+    }
+
+    // By chance a fault would seldom meet the import of a block that is not published yet.
+    void await_import() {
+        const auto& node = producer_->node;
+        const auto end = now() + script_.slot_time;
+        while (node.imports_first && !node.imports_unpublished() && now() < end) world_.actors.sleep(10ms);
     }
 
     void run_until(Duration time) {

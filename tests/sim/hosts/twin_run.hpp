@@ -15,7 +15,13 @@ struct Figures {
     std::size_t stuck{0};               ///< the nodes of Base among those, which only a restart frees
     bool misplaced{false};              ///< a procedure has not left leadership at its sound target
     std::vector<std::size_t> struck{};  ///< the host of each fault
+    unsigned unpublished{0};            ///< as in Chain
 };
+
+/// A chain that has stopped shows its users no gap.
+[[nodiscard]] inline bool misses_more(const Figures& own, const Figures& twin) {
+    return own.unpublished > twin.unpublished && !twin.stopped;
+}
 
 /// Gets the figures so far, without the lag, and returns whether the rest of the run can change no verdict.
 using Decided = std::function<bool(const Figures&)>;

@@ -27,6 +27,9 @@ std::string shortfall(const Figures& own, const Figures& twin, Duration toleranc
         return "replaced: " + std::to_string(own.replaced) + " against " + std::to_string(twin.replaced);
     if (own.stuck > twin.stuck)
         return "stuck nodes: " + std::to_string(own.stuck) + " against " + std::to_string(twin.stuck);
+    if (misses_more(own, twin))
+        return "unpublished: " + std::to_string(own.unpublished) + " against " +
+               std::to_string(twin.unpublished);
     if (own.misplaced && !twin.misplaced) return "misplaced: leadership does not end at the script's target";
     // If both chains stop for good, the one that gets to its last block sooner has the longer gap. The lag
     // decides then.
@@ -83,7 +86,9 @@ TwinVerdict play_twins(std::uint64_t seed, const std::set<unsigned>& skipped, bo
                      worst.stopped || twin.stopped,
                      false,
                      std::max(worst.stuck, twin.stuck),
-                     worst.misplaced || twin.misplaced};
+                     worst.misplaced || twin.misplaced,
+                     {},
+                     std::max(worst.unpublished, twin.unpublished)};
             if (shortfall(own, worst, tolerance).empty()) return verdict;
         }
         for (std::uint64_t run = 0; run < most_runs_of_the_defaults; ++run) {

@@ -52,7 +52,8 @@ void Verifier::sample() {
         return;
     }
     if (!starved_since_) starved_since_ = std::max(chain_.gossip_arrived_at, now - longest_handover);
-    if (leader != nullptr && std::exchange(leader_, leader) != leader) first_block_at_ = now;
+    if (leader != nullptr && std::exchange(term_, leader->data.hard_state.term) != leader->data.hard_state.term)
+        first_block_at_ = now;
     if (leader != nullptr && last_commit_seen_ == now && now - *starved_since_ >= patience &&
         now - first_block_at_ >= time_of_new_leader)
         read_status(*leader);

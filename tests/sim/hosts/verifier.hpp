@@ -34,8 +34,8 @@ private:
     const Chain& chain_;
     std::optional<Instant> starved_since_;
     Instant last_commit_seen_{};
-    const Host* leader_{nullptr};  ///< the last one that has committed while no gossip arrived
-    Instant first_block_at_{};     ///< of that leader
+    Term term_;                 ///< of the last leader that has committed while no gossip arrived
+    Instant first_block_at_{};  ///< of that leader
     bool judged_{false};
     std::string violation_;
 };
