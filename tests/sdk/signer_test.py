@@ -56,7 +56,7 @@ class Signer(PluginHostsTest):
         context.verify_mode = ssl.CERT_OPTIONAL
         self.signer = Server(self, handler=Guarded, tls=context)
         self.signer.admitted, self.signer.expired = set(admitted), set()
-        return TABLES.replace("https://signer.example.org:8080", self.signer.url).replace("[health.options]", f'interval = "{interval}"\n[health.options]')
+        return TABLES.replace("https://signer.example.org:8080", self.signer.url).replace('interval = "10s"', f'interval = "{interval}"')
 
     def give(self, host, issued, *parts):
         (host.folder / "signer").mkdir(exist_ok=True)
