@@ -173,10 +173,10 @@ void Policy::on(const NodeSeen& event) {
     if (event.head) s_.engine_is_slow = event.took >= silence_limit;
     const bool may_repair = settings_.added.repairs_active_node && s_.acts_as_leader() && !s_.overridden;
     const bool came_back_short = s_.sequencing() && s_.node.may_lead() && feed_.node_has_lost_blocks();
-    // An engine that lacks only the spared block gets it from op-node within a second. If that has not happened
-    // by the block timeout, op-node is not repeating any import.
-    const bool imports_again =
-        term_ && event.head && event.head->next() == term_->spared && watch_.gave_up_in(now_) != s_.term;
+    // An engine that lacks only the spared block gets it from op-node within a second. op-node repeats no
+    // import if another node has that block, or if the block timeout has passed.
+    const bool imports_again = term_ && event.head && event.head->next() == term_->spared &&
+                               !head_is_published(s_) && watch_.gave_up_in(now_) != s_.term;
     if (may_repair && came_back_short && !imports_again) s_.sibling = true;
 }
 
