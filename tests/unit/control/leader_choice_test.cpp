@@ -162,7 +162,6 @@ TEST_CASE("a long turn counts although a cut link has hidden most of it", "[cont
 }
 
 TEST_CASE("an election does not repeat a turn that the winner has not given up", "[control][leader_choice]") {
-    const ServerId self{"a"};
     LeaderFixture leader;
     leader.situation.term = Term{7};
     auto& rows = leader.situation.peers.rows;
