@@ -135,14 +135,17 @@ std::string listed_difference(Script script, const Figures& own, const Figures& 
     // have the last node that can be started.
     if (own.stopped && has(script, flapping_gate) && std::ranges::any_of(script.backgrounds, is_bad_port))
         return "listed: no node can be started";
+    // A call that meets a pause of 5 s then exceeds the timeout of either program.
+    const bool calls_time_out = has(script, pauses) && slowest_call(script) > 5s;
+    if (own.stopped && calls_time_out) return "listed: no node can be started";
+    // That kind has no bound, so it takes only what no bounded one explains.
     const bool has_stood = own.stopped || own.gap > 25s;
     const auto bars_starts = [&](const Backdrop& port) {
         return fails_for_good(port) && (has_stood || (port.spread == Spread::all && !port.of_engine));
     };
-    if (!script.faults.empty() && std::ranges::any_of(script.backgrounds, bars_starts))
-        return "listed: no node can be started";
-    // A call that meets a pause of 5 s then exceeds the timeout of either program.
-    if (has(script, pauses) && slowest_call(script) > 5s && has_stood) return "listed: no node can be started";
+    const bool cannot_start = (has_stood && calls_time_out) ||
+                              (!script.faults.empty() && std::ranges::any_of(script.backgrounds, bars_starts));
+    const std::string otherwise = cannot_start ? "listed: no node can be started" : "";
 
     const bool waits_for_stop = script.node != NodeKind::op_node;
     const bool frozen_then_election = (has(script, node_frozen) || has(script, engine_frozen)) &&
@@ -171,7 +174,7 @@ std::string listed_difference(Script script, const Figures& own, const Figures& 
     const bool wait_counts = waits_for_stop || (own.stopped && twin.stopped);
     const auto bound = allowance_for_ports(script) + (unanswered && wait_counts ? stop_timeout : 0s) +
                        (misses_more(own, twin) ? 2 * script.slot_time : 0s);
-    if (own.gap >= twin.gap + bound || own.lag >= twin.lag + bound) return {};
+    if (own.gap >= twin.gap + bound || own.lag >= twin.lag + bound) return otherwise;
     if (own.stuck > twin.stuck) return "listed: a fault during a block";
     if (misses_more(own, twin)) return "listed: an unpublished block";
     if (unanswered) return "listed: an unanswered stop";
@@ -188,7 +191,7 @@ std::string listed_difference(Script script, const Figures& own, const Figures& 
     if (awaits_certificate && own.gap < twin.gap + 3s) return "listed: a certificate may have expired";
     if (has(script, no_peers) && has(script, conductor_restarted))
         return "listed: a standby without peers is elected";
-    return {};
+    return otherwise;
 }
 
 unsigned counted_with(const std::string& kind) {
