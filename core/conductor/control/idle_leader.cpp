@@ -19,8 +19,8 @@ bool lacks_its_node(const LeaderInputs& in) {
     return !s.paused && (s.lacks_conductor || s.keeps_off() || (s.sequencer.silent() && had_time));
 }
 
-// No report shows that such a member cannot produce. So of those that have led since the last block, the latest
-// comes last, or two of them would keep leadership between them.
+// A member that reports no turns cannot show that it has led in vain. So of those that have led since the last
+// block, the latest comes last, or two of them would keep leadership between them.
 Successors in_turn(const LeaderInputs& in, const Successors& ranked) {
     std::map<std::pair<Term, std::size_t>, std::vector<ServerId>> groups;
     for (std::size_t rank = 0; rank < ranked.size(); ++rank)

@@ -75,8 +75,9 @@ bool is_out_of_reach(const peer_status::View& peers, const ServerId& id) {
     return row != nullptr && row->in_raft == Tristate::no;
 }
 
-// The earliest turn of that member, and of those that only it can reach. Whoever has handed leadership to this
-// leader has weighed the latter already. A member that reports no turns would not pass one on.
+// The earliest turn of that member, and of those that only it can reach. The latter count only after an
+// election, because a leader that hands over has weighed them already. A member that reports no turns would not
+// pass one on.
 Term earliest_turn_through(const LeaderFacts& facts, const PeerEntry& row) {
     auto earliest = facts.turns.of(row);
     const auto& told = row.status.turns;

@@ -1,6 +1,6 @@
-// Who has led in vain since the last block (docs/design/control-loop.md#block-timeout). A member that restarts
-// forgets its turn, and would get another before the member that is due. So each member keeps the turns of all,
-// and reports them. Pure.
+// The members that have led in vain since the last block (docs/design/control-loop.md#block-timeout). A member
+// that restarts forgets its turn, and would get another before the member that is due. So each member keeps the
+// turns of all, and reports them. Pure.
 #pragma once
 
 #include <algorithm>
@@ -67,7 +67,7 @@ public:
     [[nodiscard]] Term of(const peer_status::PeerEntry& row) const {
         return std::max(row.status.gave_up_in, turn_in(others_, row.member.id));
     }
-    /// The same, for the order alone. Of a member that reports no turns, only Raft shows that it has led.
+    /// The same, for any member. Of a member that reports no turns, only Raft shows that it has led.
     [[nodiscard]] Term place_of(const peer_status::PeerEntry& row) const {
         const bool reports = row.status.protocol == peer_status::Protocol::conductord;
         return reports ? of(row) : std::max(of(row), turn_in(led_, row.member.id));
