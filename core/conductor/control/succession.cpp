@@ -113,7 +113,11 @@ std::optional<Verdict> out_of_turn(const LeaderFacts& facts) {
     auto due = due_before_leader(facts);
     if (due.empty()) return std::nullopt;
     const auto has_just_given_way = [&](const PeerEntry& row) {
-        const auto term = std::max(row.status.gave_up_in, row.status.passed_on_in);
+        // A member that reports no turns may have returned the one that this leader has just given it.
+        const bool returned =
+            row.status.protocol != peer_status::Protocol::conductord && has_failed(facts, row);
+        const auto term =
+            returned ? facts.turns.place_of(row) : std::max(row.status.gave_up_in, row.status.passed_on_in);
         return term != Term{} && term.next() == facts.term;
     };
     if (facts.won_at || std::ranges::any_of(facts.peers.rows, has_just_given_way))
@@ -155,13 +159,16 @@ Verdict without_blocks(const LeaderFacts& facts) {
     const auto able = [&](const Candidate& member) {
         // An op-node whose engine has lost blocks refuses the first post, and takes the next after its reset.
         // So a new leader whose node answers tries again, unless something speaks for the other member.
-        const bool doubtful = !member.row->known || has_led_in_vain(facts, member);
+        const bool doubtful = member.rank.continuation != Continuation::ready || has_led_in_vain(facts, member);
         const bool tries_again = facts.term != Term{} && !facts.dead_since && doubtful;
         const bool lives =
             facts.overdue == Overdue::commit || (has_answered_since(facts, member) && !tries_again);
-        // Otherwise leadership would go straight back to the member that has just given it up in vain.
+        // Otherwise leadership would go straight back to the member that has just given it up in vain, and two
+        // members that only look fit would keep it from the third.
+        const auto turn = facts.has_produced ? Term{} : facts.turns.place_of(*member.row);
         const std::tuple key{!was_tried_in_vain(facts, *member.row),
-                             facts.has_produced || !has_led_in_vain(facts, member), member.order()};
+                             facts.has_produced || !has_led_in_vain(facts, member), UINT64_MAX - turn.value(),
+                             member.order()};
         return lives && member.rank.continuation != Continuation::cannot ? std::optional{key} : std::nullopt;
     };
     auto successors = unable ? grouped(facts.peers, able) : next_in_turn(facts);
@@ -351,9 +358,17 @@ Verdict Succession::while_producing(Instant now, const LeaderFacts& facts) {
     bool urgent = false;
     const auto is_due = [&](const Candidate& member) {
         const auto& rank = member.rank;
-        if (rank.continuation != own.continuation || rank.passes != own.passes) return urgent = true;
+        // The reports of a member that has just died end before Raft misses it, and the transfer costs a stop.
+        const bool may_have_died =
+            own.continuation == Continuation::ready && member.row->age && !member.row->known;
+        const bool is_better = rank.continuation != own.continuation || rank.passes != own.passes;
+        if (is_better && !may_have_died) return urgent = true;
         const auto since = better_since_[member.id()] =
             before.contains(member.id()) ? before.at(member.id()) : now;
+        if (may_have_died) {
+            if (now < since + rules_.settle) return false;
+            return urgent = true;
+        }
         if (rank.complete != own.complete) return now >= since + rules_.settle;
         // A member that was ready at the election has only lost a race, and need not prove that it is stable.
         const bool lost_race = facts.won_at && since <= *facts.won_at + rules_.settle;

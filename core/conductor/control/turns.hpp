@@ -23,14 +23,16 @@ public:
         passed_on_in_ = term;
         offered_[to.member.id] = of(to);
     }
-    void leader_seen(const ServerId& id, Term term) { led_[id] = term; }
+    /// That leader may be this member.
+    void leader_seen(const ServerId& id, Term term) { led_[id] = last_led_ = term; }
     void block_stored(BlockNumber number) {
         head_ = number.value();
         own_ = passed_on_in_ = {};
         // A member that has restarted applies its log's blocks again.
         if (head_ > recalled_after_) recalled_ = {};
         others_.clear();
-        led_.clear();
+        // A follower applies the last leader's last block only after it has heard the next leader.
+        std::erase_if(led_, [this](const auto& reign) { return reign.second != last_led_; });
         offered_.clear();
     }
     void note(const peer_status::View& peers) {
@@ -99,6 +101,7 @@ private:
     Term own_;
     Term passed_on_in_;
     Term recalled_;
+    Term last_led_;  ///< the newest term in `led_`
     std::uint64_t recalled_after_{0};
     bool has_own_record_{false};  ///< this process has had a turn, so the others know no better
     std::map<ServerId, Term> others_;

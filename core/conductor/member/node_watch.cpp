@@ -24,7 +24,7 @@ void NodeWatch::open(bool unstored) {
 void NodeWatch::stored_moved(const control::Head& head) {
     standing_.stored_moved(deps_.clock.now(), head);
     const auto& situation = deps_.loop.policy().situation();
-    if (situation.leads && situation.sequencer.active() == control::Active::yes) built_at_ = deps_.clock.now();
+    if (situation.leads && situation.sequencer.active() != control::Active::no) built_at_ = deps_.clock.now();
     hearing_.block_stored(deps_.clock.now(), head,
                           !situation.leads && situation.sequencer.active() != control::Active::yes);
     note_hearing();
