@@ -146,7 +146,7 @@ func (a *AudienceCase) loseEngineInImport() {
 
 	strike("stays away")
 	a.observe(50*time.Second, never)
-	a.demand(a.reportWait() <= 18*time.Second, "the verifier has waited for more than 18 s")
+	a.demand(a.reportWait() <= 14*time.Second, "the verifier has waited for more than 14 s")
 	a.revive(a.leader)
 	a.finish()
 }

@@ -272,6 +272,7 @@ void ControlLoop::carry_out(const Decision& decision) {
     for (const auto& action : decision.actions) perform(action);
     for (const auto& line : decision.lines) deps_.observer.write_log(line);
     for (const auto& count : decision.counts) deps_.observer.count(count);
+    if (decision.look && deps_.look) deps_.look();
     if (decision.poll && deps_.poll) deps_.poll();
     if (!decision.finished || std::exchange(finished_, true)) return;
     for (auto& finished : std::exchange(on_finished_, {})) later(std::move(finished));

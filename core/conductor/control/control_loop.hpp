@@ -37,6 +37,8 @@ public:
         std::function<std::vector<Contact>()> contacts{};
         /// Optional. Asks the other members for their reports now.
         std::function<void()> poll{};
+        /// Optional. Looks at this member's node now.
+        std::function<void()> look{};
     };
     /// All references in `deps` outlive this object. Posts the first turn, which asks the node whether it
     /// sequences.

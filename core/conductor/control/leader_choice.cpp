@@ -16,25 +16,29 @@ bool has_blocks_above_log(const LeaderInputs& in) {
 }
 
 // A node that sequences or has followed L1 is not repaired by posting, so its distance tells nothing.
-bool is_beyond_repair_depth(const LeaderInputs& in) {
+bool is_beyond_repair_depth(const LeaderInputs& in, Instant elected_at) {
     const auto& s = in.situation;
     if (!in.node_head || !s.head) return false;
     if (s.node.left_since || s.sequencer.active() == Active::yes) return false;
     constexpr Duration usual = std::chrono::seconds{2};
-    const auto block_time = in.settings.depth_by_block_time ? in.watch.block_time().value_or(usual) : usual;
+    // Short blocks are small, and quickly posted. A node that still lacks many of them after a while is slow.
+    const bool by_time =
+        in.settings.depth_by_block_time && in.node_seen_at < elected_at + in.settings.catchup_timeout;
+    const auto block_time = by_time ? in.watch.block_time().value_or(usual) : usual;
     // So many blocks come in the usual time.
     const auto factor = static_cast<std::uint64_t>(usual / std::clamp(block_time, usual / 10, usual));
     return in.node_head->value() + in.settings.depth * factor < s.head->number.value();
 }
 
-Continuation own_continuation(const LeaderInputs& in, const NodeLiveness& liveness) {
+Continuation own_continuation(const LeaderInputs& in, const NodeLiveness& liveness, Instant elected_at) {
     // A stop does not make a node that offers conflicting blocks drop its block.
     if (liveness.dead() || in.situation.node.offers_rival || in.starts.rules_out_node())
         return Continuation::cannot;
-    return is_beyond_repair_depth(in) || in.situation.node_down() ? Continuation::behind : Continuation::ready;
+    return is_beyond_repair_depth(in, elected_at) || in.situation.node_down() ? Continuation::behind
+                                                                              : Continuation::ready;
 }
 
-peer_status::Rank own_rank(const LeaderInputs& in, const NodeLiveness& liveness) {
+peer_status::Rank own_rank(const LeaderInputs& in, const NodeLiveness& liveness, Instant elected_at) {
     const auto& health = in.situation.health;
     const bool others_have_builders = std::ranges::any_of(in.situation.peers.rows, [](const auto& row) {
         return row.status.builder == peer_status::Tristate::yes;
@@ -42,7 +46,7 @@ peer_status::Rank own_rank(const LeaderInputs& in, const NodeLiveness& liveness)
     const bool lacks_builder = others_have_builders && !in.settings.builder;
     // Only new blocks make a head young again, and a leader without its builder still builds.
     const bool fault_is_excused = health.only_stale || (health.only_partial && in.settings.rules.hold_partial);
-    return {.continuation = own_continuation(in, liveness),
+    return {.continuation = own_continuation(in, liveness, elected_at),
             .passes = health.healthy || fault_is_excused,
             .complete = health.healthy && !health.degraded && !lacks_builder,
             .priority = in.settings.priority};
@@ -71,20 +75,26 @@ Successors members_that_follow_l1(const LeaderInputs& in) {
 
 LeaderChoice::Review LeaderChoice::review(const LeaderInputs& in, std::vector<ServerId> avoided) {
     const auto& s = in.situation;
+    unreached_ = s.node_down();
+    builds_unreached_ = builds_unreached_ && unreached_;
     const auto node = liveness(in);
-    auto own = own_rank(in, node);
+    auto own = own_rank(in, node, elected_at_);
     import_.review(
         s, in.settings.rules, in.node_head, in.node_seen_at,
         expects_blocks(in) && own.continuation == Continuation::ready && in.now >= in.watch.next_block_at());
     if (import_.hangs()) own.continuation = Continuation::behind;
     if (s.health.healthy && health_has_settled(in)) healthy_at_ = in.now;
+    // A gate that fails on all members must not lengthen the block timeout of a punctual sequencer.
+    const bool young = s.health.healthy || (has_produced() && s.health.fault == FaultClass::hard);
+    if (young && health_has_settled(in)) young_at_ = in.now;
     const bool fails = !own.passes || node.dead();
     const bool begins_to_fail = fails && !failing_since_;
     failing_since_ = fails ? std::optional{failing_since_.value_or(in.now)} : std::nullopt;
 
     const auto overdue = what_is_overdue(in);
     verdict_ = {};
-    if (overdue != Overdue::nothing || may_be_outranked(in, own)) {
+    const bool spares = spares_only_copy(in);
+    if (overdue != Overdue::nothing || (!spares && may_be_outranked(in, own))) {
         // A turn that is well under way is finished, or it would cost the halt its time twice.
         const bool may_pass_on = in.settings.added.chooses_target && expects_blocks(in) &&
                                  !health_has_settled(in) && !has_produced();
@@ -109,7 +119,10 @@ LeaderChoice::Review LeaderChoice::review(const LeaderInputs& in, std::vector<Se
                                 .elected_at = elected_at_};
         verdict_ = succession_.decide(in.now, facts);
     }
-    return {.needs_reports = begins_to_fail || verdict_.awaits_turn, .timed_out = overdue == Overdue::commit};
+    return {.needs_reports = begins_to_fail || verdict_.awaits_turn,
+            .needs_look = begins_to_fail && ImportWatch::applies(s, in.settings.rules),
+            .timed_out = overdue == Overdue::commit,
+            .spares_block = spares && verdict_.motive == Motive::none && only_copy_.spare(s.head->number)};
 }
 
 // This leader can go on itself, so a better member that the strategy leaves out is no reason to stop.
@@ -127,43 +140,40 @@ bool LeaderChoice::strategy_answered(const Answer& answer) {
 Fitness LeaderChoice::fitness(const LeaderInputs& in) const {
     const auto& health = in.situation.health;
     if (health.healthy) return Fitness::healthy;
-    const bool aged = health.fault == FaultClass::stale && healthy_at_ >= in.watch.idle_since();
+    const bool aged = health.fault == FaultClass::stale && young_at_ >= in.watch.idle_since();
     // A start takes several calls, and op-conductor allows 10 s for each. The short timeout would end it half
     // done.
     const bool in_first_start = in.starting && !in.starts.failure();
     return aged && !in_first_start ? Fitness::aged : Fitness::unhealthy;
 }
 
-// An op-node that publishes after its import repeats that import while its engine is away. A stop makes it drop
-// the block, and no other node can publish it. So the block timeout decides, as in op-conductor. An op-node
-// that publishes first has sent the block to the standbys long before it could count as dead.
-bool LeaderChoice::holds_only_copy(const LeaderInputs& in) const {
-    const auto& s = in.situation;
-    if (!has_produced() || !s.sequencing() || s.node_down() || s.protections.guards_commits || !s.head)
-        return false;
-    // Any other silence is op-node's own, unless the engine has only just returned.
-    if (!s.node.engine_silent && in.spared != s.head->number) return false;
-    // A standby without gossip would lack a published block too.
-    const bool told = std::ranges::any_of(
-        s.peers.rows, [](const auto& row) { return row.status.head && !row.status.gossip_missing; });
-    return told && !any_node_has(s.peers, *s.head, in.node_head >= s.head->number);
+std::optional<Instant> LeaderChoice::only_copy_protected_until(const LeaderInputs& in) const {
+    return only_copy_.protected_until({.situation = in.situation,
+                                       .node_head = in.node_head,
+                                       .waits_since = has_produced() ? in.watch.idle_since() : std::nullopt,
+                                       .node_hangs = in.node_hangs});
 }
 
+// A gate that asks the engine fails as soon as that is away.
 bool LeaderChoice::spares_only_copy(const LeaderInputs& in) const {
-    return holds_only_copy(in) && liveness(in, in.watch.idle_since()).dead();
+    return in.now < only_copy_protected_until(in) &&
+           (!in.situation.health.healthy || liveness(in, std::nullopt).dead());
 }
 
 NodeLiveness LeaderChoice::liveness(const LeaderInputs& in) const {
-    return liveness(in, holds_only_copy(in) ? std::nullopt : in.watch.idle_since());
+    return liveness(in, only_copy_protected_until(in));
 }
 
-NodeLiveness LeaderChoice::liveness(const LeaderInputs& in, std::optional<Instant> idle_since) const {
+NodeLiveness LeaderChoice::liveness(const LeaderInputs& in, std::optional<Instant> spared_until) const {
     return {in.now,
             {.situation = in.situation,
-             .idle_since = idle_since,
+             .idle_since = in.watch.idle_since(),
              .node_limit = in.settings.node_limit,
              .start_failed = in.starts.failure().has_value(),
-             .was_handed_block = !by_chance_ && !has_produced()}};
+             .was_handed_block = !by_chance_ && !has_produced(),
+             .has_produced = has_produced(),
+             .builds_unreached = builds_unreached_,
+             .spared_until = spared_until}};
 }
 
 // The checks lag, so their first results in a term describe the time before the election.
@@ -196,7 +206,7 @@ bool LeaderChoice::may_be_outranked(const LeaderInputs& in, const peer_status::R
 // last leader has probably had the same fault, so leadership moves on only slowly.
 bool LeaderChoice::tries_unknown(const LeaderInputs& in, const peer_status::Rank& own) const {
     const auto led_for = in.now - elected_at_;
-    if (in.situation.node_down()) return true;
+    if (in.situation.node_down() && !builds_unreached_) return true;
     if (own.continuation == Continuation::behind) return led_for >= in.settings.catchup_timeout;
     return !own.passes && (healthy_at_ || led_for >= in.settings.recovery_grace);
 }

@@ -10,6 +10,7 @@
 #include "core/conductor/control/import_watch.hpp"
 #include "core/conductor/control/lag_watch.hpp"
 #include "core/conductor/control/node_liveness.hpp"
+#include "core/conductor/control/only_copy.hpp"
 #include "core/conductor/control/policy_settings.hpp"
 #include "core/conductor/control/start_record.hpp"
 
@@ -25,7 +26,7 @@ struct LeaderInputs {
     std::optional<BlockNumber> node_head{};
     bool starting{false};    ///< a start is running
     Instant node_seen_at{};  ///< when the question for `node_head` was asked
-    BlockNumber spared{};    ///< the last block whose only copy this leader has waited for
+    bool node_hangs{false};  ///< the node has left a query open for `silence_limit`
 };
 
 /// Whether the leader's block timeout runs.
@@ -37,14 +38,19 @@ class LeaderChoice {
 public:
     struct Review {
         bool needs_reports{false};  ///< the verdict depends on what the other members say now
+        bool needs_look{false};     ///< it also depends on whether its own engine responds now
         bool timed_out{false};      ///< the block timeout has expired
+        bool spares_block{false};   ///< it begins to wait for the only copy of the newest block
     };
 
     /// `by_chance` is as in RoleChanged.
     LeaderChoice(Instant now, SuccessionRules rules, bool by_chance)
         : succession_{rules}, elected_at_{now}, by_chance_{by_chance} {}
 
-    void block_produced(Instant now, std::uint64_t timestamp_s) { lag_.block_stored(now, timestamp_s); }
+    void block_produced(Instant now, std::uint64_t timestamp_s) {
+        lag_.block_stored(now, timestamp_s);
+        builds_unreached_ = unreached_;
+    }
     /// Replaces the verdict. Call it in every step. `avoided` is FailedTargets::to_avoid().
     [[nodiscard]] Review review(const LeaderInputs& in, std::vector<ServerId> avoided);
     /// For a start that ends in a transfer. It holds until the next review.
@@ -60,14 +66,15 @@ public:
     /// It selects the length of the block timeout.
     [[nodiscard]] Fitness fitness(const LeaderInputs& in) const;
     [[nodiscard]] NodeLiveness liveness(const LeaderInputs& in) const;
-    /// The node would count as dead, but it has the only copy of a block that it can still publish.
+    /// The node is dead or fails a gate, but it has the only copy of a block that it can still publish.
     [[nodiscard]] bool spares_only_copy(const LeaderInputs& in) const;
+    [[nodiscard]] std::optional<BlockNumber> spared_block() const { return only_copy_.spared(); }
     /// Equal texts mean equal behaviour. Only the model checker defines this.
     [[nodiscard]] std::string fingerprint(Instant now, const LeaderInputs& in) const;
 
 private:
-    [[nodiscard]] NodeLiveness liveness(const LeaderInputs& in, std::optional<Instant> idle_since) const;
-    [[nodiscard]] bool holds_only_copy(const LeaderInputs& in) const;
+    [[nodiscard]] NodeLiveness liveness(const LeaderInputs& in, std::optional<Instant> spared_until) const;
+    [[nodiscard]] std::optional<Instant> only_copy_protected_until(const LeaderInputs& in) const;
     [[nodiscard]] bool health_has_settled(const LeaderInputs& in) const;
     [[nodiscard]] Overdue what_is_overdue(const LeaderInputs& in) const;
     [[nodiscard]] bool may_be_outranked(const LeaderInputs& in, const peer_status::Rank& own) const;
@@ -76,11 +83,15 @@ private:
     Succession succession_;
     LagWatch lag_;
     ImportWatch import_;
+    OnlyCopy only_copy_;
     Verdict verdict_;
     Instant elected_at_;
     bool by_chance_;
     std::optional<Instant> healthy_at_;     ///< last, once its health has settled
+    std::optional<Instant> young_at_;       ///< the same, for the age of its head alone
     std::optional<Instant> failing_since_;  ///< of its checks or its node
+    bool unreached_{false};                 ///< a health check cannot reach its node
+    bool builds_unreached_{false};          ///< that node has built a block since, so only its port fails
 };
 
 }  // namespace conductor::control

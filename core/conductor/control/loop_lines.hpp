@@ -59,7 +59,7 @@ inline Line only_copy_line(BlockNumber block) {
     const auto cause =
         "its execution client does not respond, and no other node has block " + std::to_string(block.value());
     return {Level::warn,
-            "no other node has the newest block, so the node gets its block timeout to publish it",
+            "no other node has the newest block, so the node gets some seconds to publish it",
             "block_spared",
             {{"number", block.value()}},
             Milestone::block_spared,

@@ -15,7 +15,7 @@ bool failure_is_confirmed(Instant now, const NodeLiveness::Facts& facts) {
     const bool call_failed =
         facts.start_failed || (fails_single_calls && s.node.silent_since <= now - facts.node_limit);
     const bool cannot_start = call_failed && s.sequencer.active() != Active::yes;
-    return s.node.refuses || s.node_down() || cannot_start;
+    return s.node.refuses || (s.node_down() && !facts.builds_unreached) || cannot_start;
 }
 
 // The health checks ask only op-node, and wait long for it. A node that does not answer its conductor may still
@@ -23,13 +23,16 @@ bool failure_is_confirmed(Instant now, const NodeLiveness::Facts& facts) {
 std::optional<Instant> time_of_death(const NodeLiveness::Facts& facts, bool confirmed) {
     const auto& s = facts.situation;
     if (!s.node.silent_since || !facts.idle_since) return std::nullopt;
-    const auto late_at = *facts.idle_since + silence_limit * 9 / 8;
+    const auto late_at =
+        std::max(*facts.idle_since + silence_limit * 9 / 8, facts.spared_until.value_or(Instant::min()));
     if (confirmed) return late_at;
     // A stalled seal may outlast the stop, and its commit would then be refused.
     if (s.protections.guards_commits) return std::nullopt;
     // A transfer discards the block in progress. If load makes each leader silent, a heavy block would never be
     // finished.
     if (facts.was_handed_block) return std::nullopt;
+    // A node whose answers all come late is silent all the time, also right after it has confirmed its start.
+    if (!facts.has_produced && s.sequencing() && (s.node_is_slow || s.engine_is_slow)) return std::nullopt;
     return std::max(late_at, *s.node.silent_since + silence_limit);
 }
 

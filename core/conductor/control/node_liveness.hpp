@@ -17,6 +17,9 @@ public:
         Duration node_limit{};              ///< `node.rpc-timeout`
         bool start_failed{false};
         bool was_handed_block{false};  ///< a transfer has elected this leader, and it has produced nothing yet
+        bool has_produced{true};       ///< in this term
+        bool builds_unreached{false};  ///< a health check cannot reach the node, which has built a block since
+        std::optional<Instant> spared_until{};  ///< it has the only copy of a block
     };
 
     NodeLiveness(Instant now, const Facts& facts);

@@ -74,6 +74,8 @@ public:
         const auto& slot = slots_[index(target)];
         return slot ? std::optional{slot->deadline} : std::nullopt;
     }
+    /// Its target must be busy.
+    [[nodiscard]] Instant issued_at(CallTarget target) const { return slots_[index(target)].value().issued_at; }
     /// Equal texts mean equal behaviour. Only the model checker defines this.
     [[nodiscard]] std::string fingerprint(Instant now) const;
 

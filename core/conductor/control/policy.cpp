@@ -51,7 +51,7 @@ void Policy::on(const RoleChanged& event) {
     const auto last_term = std::exchange(s_.term, event.term);
     if (term_ && (!event.leads || last_term != event.term)) end_term(last_term);
     watch_.leader_changed(now_, was_led);
-    if (!event.leader.empty()) watch_.note_leader(event.leader, event.term);
+    if (s_.hears_leader) watch_.note_leader(event.leads ? settings_.self : event.leader, event.term);
     if (term_ || !event.leads) return;
     s_.leads = true;
     term_ = {{now_, settings_.succession, event.by_chance},
@@ -143,8 +143,10 @@ void Policy::on(const HeadMoved& event) {
     if (term_ && (reset || event.head.number >= term_->inherited)) term_->inherited = {};
     const bool goes_on = is_active_leader && runs<NoAction>() && !settles() && !inherited;
     watch_.block_stored(now_, event.head.number, event.timestamp_s, goes_on);
-    // The first block can come before the answer to the start.
-    if (goes_on || calls_.has<StartSequencer>()) term_->choice.block_produced(now_, event.timestamp_s);
+    // The first block can come before the answer to the start, or while the stop of an earlier term hangs.
+    const bool resists_stop = is_active_leader && runs<Stopping>() && !inherited;
+    if (goes_on || resists_stop || calls_.has<StartSequencer>())
+        term_->choice.block_produced(now_, event.timestamp_s);
     if (goes_on) s_.sequencer.own_block_stored(now_);
     feed_.block_stored(now_, event.head.number);
     watch_.note_gossip(now_, !term_ && feed_.gossip_missing(now_), s_.peers);
@@ -175,7 +177,7 @@ void Policy::on(const NodeSeen& event) {
     const bool came_back_short = s_.sequencing() && s_.node.may_lead() && feed_.node_has_lost_blocks();
     // An engine that lacks only the spared block gets it from op-node within a second. op-node repeats no
     // import if another node has that block, or if the block timeout has passed.
-    const bool imports_again = term_ && event.head && event.head->next() == term_->spared &&
+    const bool imports_again = term_ && event.head && event.head->next() == term_->choice.spared_block() &&
                                !head_is_published(s_) && watch_.gave_up_in(now_) != s_.term;
     if (may_repair && came_back_short && !imports_again) s_.sibling = true;
 }
@@ -442,18 +444,19 @@ void Policy::review_leadership() {
     if (!term_) return;
     watch_.set_others(members_with_turns(s_.peers));
     // The engine is back, but the last look at it may still be that of its silence. This counts only once.
-    if (s_.head && term_->spared != BlockNumber{} && term_->spared == s_.head->number &&
+    if (s_.head && term_->choice.spared_block() == s_.head->number &&
         any_node_has(s_.peers, *s_.head, feed_.node_head() >= s_.head->number))
         watch_.begin_anew(now_);
     auto avoided = failed_targets_.to_avoid(now_, s_.peers, settings_.succession.pace);
     const auto review = term_->choice.review(leader_inputs(), std::move(avoided));
     out_.poll = review.needs_reports;
+    out_.look = review.needs_look;
     s_.has_successor = term_->choice.verdict().motive != Motive::none;
     s_.awaits_turn = term_->choice.verdict().awaits_turn;
     s_.may_hand_over = now_ >= transfer_allowed_at();
     if (!s_.may_hand_over) recheck_at_ = transfer_allowed_at();
-    if (spares_only_copy() && std::exchange(term_->spared, s_.head->number) != s_.head->number)
-        log(only_copy_line(s_.head->number));
+    if (review.spares_block) log(only_copy_line(s_.head->number));
+    if (review.spares_block) s_.sequencer.make_query_due();  // op-node may hang too
     if (review.timed_out && !s_.has_successor) watch_.give_up(now_, s_.term, Overdue::commit);
 }
 

@@ -112,6 +112,7 @@ struct Decision {
     std::vector<Line> lines;
     std::vector<Count> counts;
     bool poll{false};      ///< new reports of the other members are needed
+    bool look{false};      ///< a new look at this member's node is needed
     bool finished{false};  ///< the shutdown is complete, and the process may exit
 };
 
@@ -195,7 +196,6 @@ private:
         BlockNumber inherited{};  ///< up to this block, the head moves by the work of earlier leaders
         StartRecord starts{};
         std::optional<Instant> settle_until{};  ///< no action begins until then, because a transfer may succeed
-        BlockNumber spared{};                   ///< the last block whose only copy it has waited for
         bool warned_two_active{false};
         bool refused_public_commit{false};
     };

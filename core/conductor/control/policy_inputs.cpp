@@ -77,7 +77,7 @@ LeaderInputs Policy::leader_inputs() const {
             feed_.node_head(),
             runs<Starting>(),
             feed_.seen_at(),
-            term_->spared};
+            calls_.has<AskActive>() && now_ >= calls_.issued_at(CallTarget::node) + silence_limit};
 }
 
 Instant Policy::transfer_allowed_at() const {

@@ -56,7 +56,8 @@ control::ControlLoop::Dependencies Member::loop_dependencies() {
             [this] { return contacts_within(contact_lasts); },
             [this] {
                 if (!stopped_) ports_.peers.poll_again();
-            }};
+            },
+            [this] { after({}, [this] { watch_.look({}); }); }};
 }
 
 std::vector<control::Contact> Member::contacts_within(Duration time) const {

@@ -278,7 +278,7 @@ void check_production(Diagnosis& d, const Member& producer) {
             Action::wait,
             {},
             {},
-            "Leadership moves at the block timeout, unless the execution client of " + id + " returns first."};
+            "Leadership moves in a few seconds, unless the execution client of " + id + " returns first."};
     const auto& refused = report.refused_commit;
     if (refused && refused->of_caller)
         advice =

@@ -6,9 +6,9 @@ from rig.hosts import HostsTest, eventually
 
 
 class OnlyCopy(HostsTest):
-    def lose_engine(self, imports_first):
+    def lose_engine(self, imports_first, **settings):
         """Returns the leader and the standbys."""
-        hosts = self.make_hosts(block_ms=2000, CONTROL_BLOCK_TIMEOUT="0s").bootstrap()
+        hosts = self.make_hosts(block_ms=2000, CONTROL_BLOCK_TIMEOUT="0s", **settings).bootstrap()
         hosts.await_readiness()
         leader, *others = hosts.roles()
         for host in hosts.all:
@@ -33,10 +33,22 @@ class OnlyCopy(HostsTest):
         self.assert_prints(others[0].ctl("log"), "no other node has block")
         self.assert_one_chain()
 
-    def test_an_engine_that_stays_dead_is_given_up_at_the_block_timeout(self):
-        _, others = self.lose_engine(imports_first=True)
+    def test_a_gate_that_asks_the_engine_loses_no_publication(self):
+        leader, _ = self.lose_engine(imports_first=True, HEALTHCHECK_EXECUTION_P2P_ENABLED="true", HEALTHCHECK_EXECUTION_P2P_MIN_PEER_COUNT="1")
+        self.expect_steady()
+        eventually(lambda: "event=block_spared" in leader.log() and "Sequencer is unhealthy" in leader.log())
+        leader.sim("program", "el", "running")
+        for _ in range(2):
+            self.await_block_from(*self.hosts.all)
+        numbers = [block["number"] for block in self.hosts.ledger.blocks()]
+        self.assertEqual(numbers, list(range(numbers[0], numbers[-1] + 1)))
+        self.assert_one_chain()
+
+    def test_an_engine_that_stays_dead_is_given_up_before_the_block_timeout(self):
+        leader, others = self.lose_engine(imports_first=True, HEALTHCHECK_UNSAFE_INTERVAL="600")
         self.await_block_from(*others)
-        self.assert_prints(others[0].ctl("log"), "no block has come for")
+        self.assertIn("event=block_spared", leader.log())
+        self.assert_prints(others[0].ctl("log"), "transfer leadership: its execution client does not respond")
         self.assert_one_chain()
 
     def test_a_node_that_has_published_the_block_is_given_up_at_once(self):

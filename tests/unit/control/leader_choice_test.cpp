@@ -205,11 +205,18 @@ TEST_CASE("a node with the only copy of its block is not dead", "[control][leade
     SECTION("a standby has the block") {
         standby.head = block(10);
     }
-    SECTION("no standby tells its head") {
+    SECTION("a ready standby does not tell its head") {
         standby.head.reset();
     }
-    SECTION("the standby has no gossip") {
+    SECTION("that standby has no gossip") {
         standby.gossip_missing = 5s;
+    }
+    SECTION("the engine stays away") {
+        leader.now = start_of_time + 8s;
+    }
+    SECTION("op-node hangs together with its engine") {
+        leader.situation.node.refuses = false;
+        leader.node_hangs = true;
     }
     SECTION("only op-node is silent") {
         leader.situation.node.engine_silent = false;
@@ -225,6 +232,67 @@ TEST_CASE("a node with the only copy of its block is not dead", "[control][leade
     }
     CHECK(leader.choice.liveness(leader.inputs()).dead());
     CHECK_FALSE(leader.choice.spares_only_copy(leader.inputs()));
+}
+
+TEST_CASE("a failing gate does not take the only copy of a block away", "[control][leader_choice]") {
+    LeaderFixture leader;
+    leader.choice.block_produced(leader.now, 1);
+    leader.node_head = BlockNumber{9};
+    leader.situation.node.silent_since = leader.now;
+    leader.situation.node.refuses = leader.situation.node.engine_silent = true;
+    leader.situation.peers.rows[0].status.head = block(9);
+    leader.situation.health = unhealthy_status(FaultClass::hard);
+    const auto first = leader.review();
+    CHECK(first.needs_look);
+    CHECK(first.spares_block);
+    CHECK_FALSE(leader.review().spares_block);
+    CHECK(leader.choice.verdict().motive == Motive::none);
+
+    leader.situation.peers.rows[0].status.head = block(10);
+    leader.review();
+    CHECK(leader.choice.verdict().motive == Motive::outranked);
+}
+
+TEST_CASE("a gate that fails on all members does not lengthen the block timeout", "[control][leader_choice]") {
+    LeaderFixture leader;
+    const bool has_produced = GENERATE(false, true);
+    if (has_produced) leader.choice.block_produced(leader.now, 1);
+    leader.situation.health = unhealthy_status(FaultClass::hard);
+    leader.now += 4s;
+    leader.review();
+    leader.situation.health = unhealthy_status(FaultClass::stale);
+    leader.now += 1s;
+    CHECK(leader.review().timed_out == has_produced);
+}
+
+TEST_CASE("a leader that produces does not stop for a member that may just have died",
+          "[control][leader_choice]") {
+    LeaderFixture leader;
+    leader.now += 4s;
+    leader.review();
+    leader.situation.health = unhealthy_status(FaultClass::hard);
+    auto& standby = leader.situation.peers.rows[0];
+    standby.known = false;
+    standby.status = {};
+    standby.age = GENERATE(as<std::optional<Duration>>{}, std::nullopt, 2s);
+    leader.review();
+    CHECK((leader.choice.verdict().motive == Motive::none) == standby.age.has_value());
+    leader.now += 3s;
+    leader.review();
+    CHECK(leader.choice.verdict().motive == Motive::outranked);
+}
+
+TEST_CASE("the last leader's last block does not hide that op-conductor has led since",
+          "[control][leader_choice]") {
+    auto row = peer(peer_b);
+    row.status.protocol = peer_status::Protocol::go;
+    Turns turns;
+    turns.leader_seen(peer_b, Term{6});
+    turns.block_stored(BlockNumber{10});
+    turns.leader_seen(self, Term{7});
+    CHECK(turns.place_of(row) == Term{6});
+    turns.block_stored(BlockNumber{11});
+    CHECK(turns.place_of(row) == Term{});
 }
 
 TEST_CASE("a hung import does not excuse a successor from its certificate gate", "[control][leader_choice]") {

@@ -15,7 +15,9 @@ struct LeaderFixture {
         situation.peers.rows = {peer(peer_b)};
         watch.expect(now, true);
     }
-    [[nodiscard]] LeaderInputs inputs() const { return {now, chosen, situation, watch, starts, node_head}; }
+    [[nodiscard]] LeaderInputs inputs() const {
+        return {now, chosen, situation, watch, starts, node_head, false, {}, node_hangs};
+    }
     LeaderChoice::Review review() { return choice.review(inputs(), {}); }
 
     Instant now{start_of_time};
@@ -24,6 +26,7 @@ struct LeaderFixture {
     BlockWatch watch{{}, 5s, 23s};
     StartRecord starts;
     BlockNumber node_head{10};
+    bool node_hangs{false};
     LeaderChoice choice{now, {}, true};
 };
 
