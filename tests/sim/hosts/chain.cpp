@@ -101,8 +101,8 @@ void Chain::reaches_users(const Block& block) {
 }
 
 unsigned Chain::unpublished() const {
-    return static_cast<unsigned>(std::ranges::count_if(
-        missed_, [](const Block* block) { return !block->published && !block->builder_died; }));
+    return static_cast<unsigned>(
+        std::ranges::count_if(missed_, [](const Block* block) { return !block->published && !block->doomed; }));
 }
 
 void Chain::status_arrived(const std::string& speaker, const std::string& listener) {

@@ -27,7 +27,7 @@ struct Block : payload::Envelope {
     bool unnoticed{false};     ///< it is orphaned, but a node learns that only by deriving the replacement
     bool invalid{false};       ///< every engine refuses it
     bool gossiped{false};      ///< its builder has signed and sent it
-    bool builder_died{false};  ///< before it could publish it
+    bool doomed{false};        ///< no conductor could have let its builder bring it to the users
     bool without_fork{false};  ///< its builder lacks the fork of Chain::fork_at
     [[nodiscard]] peer_status::Head head() const { return {number, hash}; }
 };
@@ -47,7 +47,7 @@ public:
     [[nodiscard]] const Block* find(const BlockHash& hash) const;
     [[nodiscard]] const Block* find(const std::string& hex) const;
     void built_without_fork(const Block& block) { blocks_.at(block.hash).without_fork = true; }
-    void builder_died(const Block& block) { blocks_.at(block.hash).builder_died = true; }
+    void doom(const Block& block) { blocks_.at(block.hash).doomed = true; }
     /// Whether the block is valid for a node that has the fork, or for one that lacks it.
     [[nodiscard]] bool fits(const Block& block, bool lacks_fork) const {
         return !fork_at || block.built < *fork_at || block.without_fork == lacks_fork;

@@ -71,7 +71,7 @@ void delay_each_call(Host& host, const Condition& condition) {
 }
 
 void drain(Host& host, const Condition& /*condition*/) {
-    call_rpc(host, "conductor_pause", R"([{"reason":"maintenance","drain":true}])");
+    if (host.awake()) call_rpc(host, "conductor_pause", R"([{"reason":"maintenance","drain":true}])");
 }
 
 template <bool Node::* Flag>
@@ -137,6 +137,7 @@ constexpr auto forms = std::to_array<Form>({
     {short_report, "op-conductor's answers", one_or_both_standbys, report_less<Reports::op_conductor>},
     {late_publication, "a publication after the import", one_or_all, import_first, 3},
     {no_reserve, "an engine's first sync", one_standby, set_on_node<&Node::engine_syncs>, 20},
+    {engine_gate, "a gate that asks the engine", one_or_all, set_on_node<&Node::gate_asks_engine>, 4},
 });
 
 Condition::Reach draw_reach(consensus::Random& random, Choice choice, Condition::Reach standby) {
@@ -201,10 +202,6 @@ std::string to_text(const Condition& condition) {
 
 bool keeps_from_building(const Condition& condition) {
     return forms.at(condition.form).begin == set_on_node<&Node::lacks_l1>;
-}
-
-bool has_certificate_gate(const Condition& condition) {
-    return forms.at(condition.form).begin == add_check<&Host::has_certificate_gate>;
 }
 
 bool answers_as_op_conductor(const Condition& condition) {

@@ -19,7 +19,8 @@ struct Condition {
         no_reserve,
         certificate,
         short_report,
-        late_publication
+        late_publication,
+        engine_gate
     };
     /// The hosts that have it, by their roles at its beginning.
     enum class Reach : std::uint8_t { leader, first_standby, second_standby, standbys, all };
@@ -37,7 +38,6 @@ using Conditions = std::vector<Condition>;
 [[nodiscard]] std::string to_text(const Condition& condition);
 /// Its hosts build nothing, although they pass their gates.
 [[nodiscard]] bool keeps_from_building(const Condition& condition);
-[[nodiscard]] bool has_certificate_gate(const Condition& condition);
 [[nodiscard]] bool answers_as_op_conductor(const Condition& condition);
 /// Its hosts may report no recent head of the cluster's chain.
 [[nodiscard]] bool hides_head(const Condition& condition);

@@ -177,7 +177,8 @@ int run_seeds(const Options& options) {
         ++ran;
         if (run.violation.empty()) {
             ++endings[run.ending];
-            if (run.ending == lucky_ending) std::cout << "  " << lucky_ending << ": seed " << seed << '\n';
+            if (options.twins && run.ending != "no worse")
+                std::cout << "  " << run.ending << ": seed " << seed << '\n';
             continue;
         }
         ++failed;

@@ -38,7 +38,7 @@ void Node::kill() {
     host_.world.disturb();
     ++run_;
     for (const auto* block : {sealed_, unpublished_})
-        if (block != nullptr) host_.chain.builder_died(*block);
+        if (block != nullptr) host_.chain.doom(*block);
     up_ = active_ = overridden_ = committing_ = stalled = unhealthy = withholds_ = imports_nothing = false;
     failing_stops = refusals_ = 0;
     imports_own_ = dies_after_commit = false;
@@ -67,6 +67,8 @@ void Node::restart_engine(std::size_t lost) {
 void Node::interrupt_engine(Duration time, std::size_t lost) {
     host_.world.disturb();
     engine_down = true;
+    for (const auto* block : {sealed_, unpublished_})
+        if (block != nullptr && lost > 0) host_.chain.doom(*block);
     host_.world.schedule.after(time, [this, lost, run = run_] {
         if (run != run_) return;
         host_.say("its engine is back");
@@ -230,6 +232,7 @@ control::Answer Node::stop() {
     }
     if (kind == NodeKind::base && sealed_ != nullptr)
         return control::Failed{FailureKind::timed_out, "context deadline exceeded"};
+    if (unpublished_ != nullptr && (signer_fails || !gossips)) host_.chain.doom(*unpublished_);
     sealed_ = unpublished_ = nullptr;
     return control::Done{!was_active && kind != NodeKind::kona, head().hash};
 }

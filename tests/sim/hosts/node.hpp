@@ -140,6 +140,7 @@ public:
     bool looks_stale{false};        ///< its safe head is old, or the clock of its host is ahead
     bool custom_gate_fails{false};  ///< a second check fails, which does not hide an old head
     bool fails_standing_gate{false};  ///< the same, as a standing condition
+    bool gate_asks_engine{false};     ///< that gate also fails while the engine is away
     bool signer_down{false};          ///< see lose_signer()
     bool advice_fails{false};         ///< see Host::has_certificate_advice
     bool lacks_l1{false};             ///< it builds nothing, and its check calls it degraded

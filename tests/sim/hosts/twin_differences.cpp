@@ -24,12 +24,8 @@ bool has(const Script& script, Blow::Kind kind) {
     return std::ranges::count(script.faults, kind, &Blow::kind) > 0;
 }
 
-// One with a wrong URL looks as fit, if it tells only what op-conductor does.
 bool has_standby_without_l1(const Script& script) {
-    const auto& all = script.conditions;
-    return std::ranges::any_of(all, keeps_from_building) ||
-           (std::ranges::contains(all, Condition::Kind::wrong_url, &Condition::kind) &&
-            std::ranges::any_of(all, answers_as_op_conductor));
+    return std::ranges::any_of(script.conditions, keeps_from_building);
 }
 
 // On every standby that could take over.
@@ -38,8 +34,7 @@ bool fails_gate_on_standby(const Script& script) {
         std::ranges::count(script.conditions, Condition::Kind::no_reserve, &Condition::kind);
     const auto wrong_urls = std::ranges::count(script.conditions, Condition::Kind::wrong_url, &Condition::kind);
     return has(script, Backdrop::Kind::common_gate) ||
-           (std::ranges::any_of(script.conditions, fails_a_gate) &&
-            (no_reserves + wrong_urls > 1 || script.faults.size() > 1));
+           (std::ranges::any_of(script.conditions, fails_a_gate) && no_reserves + wrong_urls > 1);
 }
 
 bool blocks_the_stop(const Backdrop& port) {
@@ -58,14 +53,9 @@ Duration slowest_call(const Script& script) {
 }
 
 // A successor reads its node's head after each posted block, and its leader has first waited for a report. So
-// the difference grows with the delay of a port, from `small_difference` at 4 s. Under a common gate
-// op-conductor moves leadership in a circle, and may spare the only fast node, so a whole start counts.
+// the difference grows with the delay of a port, from `small_difference` at 4 s.
 Duration allowance_for_ports(const Script& script) {
-    const auto call = slowest_call(script);
-    const auto calls =
-        script.node == NodeKind::op_node ? 4 : 5;  // the leader waits for the stop of other nodes
-    return std::max(small_difference,
-                    has(script, Backdrop::Kind::common_gate) ? calls * call + 3s : call * 5 / 2);
+    return std::max(small_difference, slowest_call(script) * 5 / 2);
 }
 
 // Each of these costs Base's node with either program, if it meets the sequencer while that builds a block.
@@ -73,31 +63,20 @@ std::size_t lasting_blows(const Script& script) {
     using enum Blow::Kind;
     return static_cast<std::size_t>(std::ranges::count_if(script.faults, [](const Blow& blow) {
         return blow.kind == conductor_killed || blow.kind == conductor_frozen || blow.kind == node_frozen ||
-               blow.kind == engine_frozen || (blow.kind == conductor_stalls && blow.lasts > 1250ms);
+               blow.kind == engine_frozen;
     }));
 }
 
-bool fails_for_good(const Backdrop& port) {
-    return port.is_of_port() && port.kind != Backdrop::Kind::slow_port;
-}
-
-// The leader spares the only copy of a block only until its block timeout, while it passes its gates, and while
-// a standby tells its head. The failover after a short stall may meet a commit.
+// docs/failover.md promises the publication of a block if the engine returns within 5 s, and a standby tells
+// its head. A conductor that loses leadership in a stall cannot acknowledge the block that it has stored.
 bool may_lose_publication(const Script& script) {
-    using enum Backdrop::Kind;
-    using enum Blow::Kind;
-    const auto is_bad_engine = [](const Backdrop& port) { return is_bad_port(port) && port.of_engine; };
     const auto hidden = std::ranges::fold_left(script.conditions, 0, [](int sum, const Condition& one) {
         return sum + (!hides_head(one) ? 0 : one.reach == Condition::Reach::standbys ? 2 : 1);
     });
-    const bool outlasts_timeout = std::ranges::any_of(script.faults, [&](const Blow& blow) {
-        const bool has_less_time = script.slot_time < 2s || has(script, pauses) || has(script, heavy_blocks);
-        return blow.passes() && blow.lasts > (has_less_time ? 5s : 8s);
-    });
-    const bool lacks_gossip = has(script, no_peers) || has(script, late_gossip);
-    return outlasts_timeout || hidden > (lacks_gossip ? 0 : 1) ||
-           std::ranges::any_of(script.backgrounds, is_bad_engine) || has(script, signer_down) ||
-           has(script, peers_lost) || has(script, conductor_stalls);
+    const bool lacks_gossip = has(script, Backdrop::Kind::no_peers) || has(script, Backdrop::Kind::late_gossip);
+    const auto is_long = [](const Blow& blow) { return blow.passes() && blow.lasts > 5s; };
+    return std::ranges::any_of(script.faults, is_long) || has(script, Blow::Kind::conductor_stalls) ||
+           hidden + (lacks_gossip ? 1 : 0) > 1;
 }
 
 }  // namespace
@@ -117,10 +96,8 @@ std::string listed_difference(Script script, const Figures& own, const Figures& 
     if (own.rival_left && (unstoppable || has(script, conductor_restarted)))
         return "listed: a conflicting block is refused";
     if (own.stuck > std::max(twin.stuck, lasting_blows(script))) return {};
-    // A second fault may leave only the standby without peers.
-    const bool may_lose_peers = has(script, peers_lost) || has(script, signer_down) ||
-                                (has(script, no_peers) && script.faults.size() > 1);
-    if (may_lose_peers && slowest_call(script) >= 3s) return "listed: lost peers beside a very slow port";
+    if ((has(script, peers_lost) || has(script, signer_down)) && slowest_call(script) > 4s)
+        return "listed: lost peers beside a very slow port";
     if (fails_gate_on_standby(script) &&
         (has(script, no_peers) || has(script, peers_lost) || has(script, signer_down)))
         return "listed: lost peers beside a common gate";
@@ -131,21 +108,13 @@ std::string listed_difference(Script script, const Figures& own, const Figures& 
     if (fails_over_early && std::ranges::any_of(script.backgrounds, is_bad_port))
         return "listed: a short stall";
 
-    // After a fault or under a failing gate, the two programs move leadership at other moments, and either may
-    // have the last node that can be started.
+    // Under such a gate the two programs move leadership at other moments, and either may have the last node
+    // that can be started.
     if (own.stopped && has(script, flapping_gate) && std::ranges::any_of(script.backgrounds, is_bad_port))
         return "listed: no node can be started";
     // A call that meets a pause of 5 s then exceeds the timeout of either program.
-    const bool calls_time_out = has(script, pauses) && slowest_call(script) > 5s;
-    if (own.stopped && calls_time_out) return "listed: no node can be started";
-    // That kind has no bound, so it takes only what no bounded one explains.
-    const bool has_stood = own.stopped || own.gap > 25s;
-    const auto bars_starts = [&](const Backdrop& port) {
-        return fails_for_good(port) && (has_stood || (port.spread == Spread::all && !port.of_engine));
-    };
-    const bool cannot_start = (has_stood && calls_time_out) ||
-                              (!script.faults.empty() && std::ranges::any_of(script.backgrounds, bars_starts));
-    const std::string otherwise = cannot_start ? "listed: no node can be started" : "";
+    if (own.stopped && has(script, pauses) && slowest_call(script) > 5s)
+        return "listed: no node can be started";
 
     const bool waits_for_stop = script.node != NodeKind::op_node;
     const bool frozen_then_election = (has(script, node_frozen) || has(script, engine_frozen)) &&
@@ -158,23 +127,19 @@ std::string listed_difference(Script script, const Figures& own, const Figures& 
     if (has_standby_without_l1(script) && !only_slow_import && own.gap < twin.gap + wasted_turn &&
         own.lag <= twin.lag + wasted_turn)
         return "listed: a standby without L1";
-    const bool awaits_certificate =
-        has(script, signer_down) && std::ranges::any_of(script.conditions, has_certificate_gate);
     const bool stalls = has(script, node_stalls) || has(script, engine_stalls);
     const bool freezes = has(script, node_frozen) || has(script, engine_frozen) || has(script, pauses);
     // Leadership goes to a node whose stop still waits for a stalled seal, or for a commit that has failed.
     const bool leads_while_stopping = (has(script, transfer) && (stalls || freezes)) ||
                                       (has(script, conductor_restarted) && fails_gate_on_standby(script));
-    // op-conductor has begun its stop before the freeze, because a gate fails.
-    const bool stops_later = (has(script, node_frozen) || has(script, engine_frozen)) &&
-                             (has(script, common_gate) || has(script, flapping_gate) || awaits_certificate);
-    const bool unanswered = unstoppable || (waits_for_stop && (leads_while_stopping || stops_later));
+    const bool unanswered = unstoppable || (waits_for_stop && leads_while_stopping);
     // If every port hangs, the last sequencer builds until its leader gives up on the stop. op-conductor waits
     // longer for that, so its chain stops later.
     const bool wait_counts = waits_for_stop || (own.stopped && twin.stopped);
+    // Users ask for a missing block every two block times.
     const auto bound = allowance_for_ports(script) + (unanswered && wait_counts ? stop_timeout : 0s) +
                        (misses_more(own, twin) ? 2 * script.slot_time : 0s);
-    if (own.gap >= twin.gap + bound || own.lag >= twin.lag + bound) return otherwise;
+    if (own.gap >= twin.gap + bound || own.lag >= twin.lag + bound) return {};
     if (own.stuck > twin.stuck) return "listed: a fault during a block";
     if (misses_more(own, twin)) return "listed: an unpublished block";
     if (unanswered) return "listed: an unanswered stop";
@@ -183,15 +148,9 @@ std::string listed_difference(Script script, const Figures& own, const Figures& 
     if ((!waits_for_stop && stalls) || has(script, engine_restarts)) return "listed: a false suspicion";
     if (fails_over_early) return "listed: a short stall";
     const bool coincide = script.faults.size() == 2 && script.faults.front().at == script.faults.back().at;
-    if (coincide && (has(script, slow_block) || has(script, heavy_blocks)))
-        return "listed: a slow block after a failover";
-    // Such a chain is behind the clock already, and never makes up for the block that is built again.
-    if (has(script, heavy_blocks) && has(script, pauses) && !script.faults.empty() && own.gap <= twin.gap + 1s)
-        return "listed: a slow block after a failover";
-    if (awaits_certificate && own.gap < twin.gap + 3s) return "listed: a certificate may have expired";
-    if (has(script, no_peers) && has(script, conductor_restarted))
-        return "listed: a standby without peers is elected";
-    return otherwise;
+    if (coincide && has(script, slow_block)) return "listed: a slow block after a failover";
+    if (has(script, no_peers) && has(script, conductor_restarted)) return "listed: a short stall";
+    return {};
 }
 
 unsigned counted_with(const std::string& kind) {

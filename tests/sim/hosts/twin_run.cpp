@@ -37,7 +37,7 @@ public:
             run_until(last = fault.at);
             if (fault.lasts / 3ms % 2 == 0) await_import();
             world_.say("FAULT: " + to_text(fault));
-            const auto by_role = std::ranges::find(hosts_, fault.on_leader ? producer_ : &standby());
+            const auto by_role = std::ranges::find(hosts_, fault.on_leader ? &leader() : &standby());
             struck_.push_back(fault.host.value_or(by_role - hosts_.begin()));
             strike(fault, *hosts_.at(struck_.back()));
         }
@@ -165,9 +165,16 @@ private:
         if (host.node.kind == NodeKind::kona && host.node.up()) host.node.restart();
     }
 
+    // Between a transfer and the successor's start, the last producer is a mere standby.
+    [[nodiscard]] Host& leader() const {
+        const auto elected = std::ranges::find_if(
+            hosts_, [](const Host* host) { return host->awake() && host->conductor->is_elected(); });
+        return producer_->node.active() || elected == hosts_.end() ? *producer_ : **elected;
+    }
+
     [[nodiscard]] Host& standby() const {
         auto others = hosts_;
-        std::erase(others, producer_);
+        std::erase(others, &leader());
         return any_of(others);
     }
 

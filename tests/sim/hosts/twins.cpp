@@ -17,6 +17,30 @@ constexpr std::uint64_t most_runs_of_the_twin = 8;
 // The defaults can have bad luck too. One of nine equal runs is the worst, which would fail some of 20,000
 // seeds.
 constexpr std::uint64_t most_runs_of_the_defaults = 3;
+// Checks, pauses and op-conductor's circles have the same phase in every run. These moments span the longest of
+// those periods, and their step is no multiple of a check interval.
+constexpr std::uint64_t other_moments = 24;
+constexpr Duration earliest_shift = -8s;
+constexpr Duration shift_step = 870ms;
+
+Script shifted(Script script, Duration by) {
+    for (auto& fault : script.faults) {
+        fault.at += by;
+        fault.host.reset();
+    }
+    for (auto& background : script.backgrounds) background.until += by;
+    return script;
+}
+
+Figures worse_of(const Figures& one, const Figures& other) {
+    return {.replaced = std::max(one.replaced, other.replaced),
+            .gap = std::max(one.gap, other.gap),
+            .lag = std::max(one.lag, other.lag),
+            .stopped = one.stopped || other.stopped,
+            .stuck = std::max(one.stuck, other.stuck),
+            .misplaced = one.misplaced || other.misplaced,
+            .unpublished = std::max(one.unpublished, other.unpublished)};
+}
 
 /// Empty if `own` is no worse.
 std::string shortfall(const Figures& own, const Figures& twin, Duration tolerance) {
@@ -42,7 +66,7 @@ std::string shortfall(const Figures& own, const Figures& twin, Duration toleranc
 
 // The measured share, plus so many standard deviations that fresh seeds do not fail by chance.
 std::uint64_t most_seeds_with(const std::string& ending, std::uint64_t seeds) {
-    if (ending == lucky_ending) {
+    if (ending == lucky_ending || ending == even_ending) {
         const auto usual = static_cast<double>(seeds) * 10 / 20'000;
         return 1 + static_cast<std::uint64_t>(usual + 4 * std::sqrt(usual));
     }
@@ -58,41 +82,34 @@ TwinVerdict play_twins(std::uint64_t seed, const std::set<unsigned>& skipped, bo
     auto script = draw_script(seed, skipped, plain);
     const auto tolerance = std::max<Duration>(2 * script.slot_time, 1s);
     TwinVerdict verdict{.ending = "no worse", .events = script.events};
-    const auto play = [&](Setup setup, std::uint64_t run, const Decided& decided) {
+    const auto play = [&](const Script& events, Setup setup, std::uint64_t run, const Decided& decided) {
         World world{~seed * most_runs_of_the_twin + run, setup};
         if (trace && run == 0) world.trace.write_to(std::cout);
         world.say(setup == Setup::compat_go ? "WITH compat=go" : "WITH THE DEFAULTS");
-        const auto figures = play_script(world, script, decided);
+        const auto figures = play_script(world, events, decided);
         if (setup == Setup::compat_go) return figures;
         require_one_chain(world);
         for (const auto& judge : world.judges) require(judge.violation().empty(), judge.violation());
         verdict.hash = world.trace.hash();
         return figures;
     };
+    const auto is_as_bad = [tolerance](const Figures& own) {
+        return [&own, tolerance](const Figures& twin) { return shortfall(own, twin, tolerance).empty(); };
+    };
     try {
-        const auto own = play(Setup::drop_in, 0, {});
+        const auto own = play(script, Setup::drop_in, 0, {});
         Figures worst;
         for (std::uint64_t run = 0; run < most_runs_of_the_twin; ++run) {
             // If the twins have different leaders, the same fault is either that of the same role or of the
             // same host.
             for (std::size_t i = 0; i < script.faults.size(); ++i)
                 script.faults[i].host = run % 4 == 2 ? std::optional{own.struck.at(i)} : std::nullopt;
-            const auto twin = play(Setup::compat_go, run, [&](const Figures& so_far) {
-                return shortfall(own, so_far, tolerance).empty();
-            });
-            worst = {std::max(worst.replaced, twin.replaced),
-                     std::max(worst.gap, twin.gap),
-                     std::max(worst.lag, twin.lag),
-                     worst.stopped || twin.stopped,
-                     false,
-                     std::max(worst.stuck, twin.stuck),
-                     worst.misplaced || twin.misplaced,
-                     {},
-                     std::max(worst.unpublished, twin.unpublished)};
+            const auto twin = play(script, Setup::compat_go, run, is_as_bad(own));
+            worst = worse_of(worst, twin);
             if (shortfall(own, worst, tolerance).empty()) return verdict;
         }
         for (std::uint64_t run = 0; run < most_runs_of_the_defaults; ++run) {
-            const auto again = run == 0 ? own : play(Setup::drop_in, run, {});
+            const auto again = run == 0 ? own : play(script, Setup::drop_in, run, {});
             verdict.ending = shortfall(again, worst, tolerance).empty()
                                  ? "no worse"
                                  : listed_difference(script, again, worst);
@@ -101,6 +118,12 @@ TwinVerdict play_twins(std::uint64_t seed, const std::set<unsigned>& skipped, bo
             return verdict;
         }
         verdict.violation = shortfall(own, worst, tolerance);
+        // A twin that goes on by replacing its users' blocks does no better.
+        bool is_even = worst.replaced > own.replaced;
+        for (std::uint64_t run = 0; run < other_moments && !is_even && !script.faults.empty(); ++run)
+            is_even = is_as_bad(own)(play(shifted(script, earliest_shift + run * shift_step), Setup::compat_go,
+                                          most_runs_of_the_twin + run, is_as_bad(own)));
+        if (is_even) return {.ending = even_ending, .events = verdict.events, .hash = verdict.hash};
     } catch (const Violation& violation) {
         verdict.violation = violation.what();
     }

@@ -9,6 +9,7 @@
 namespace conductor::sim::hosts {
 
 inline constexpr const char* lucky_ending = "worse, but not with other luck";
+inline constexpr const char* even_ending = "worse, but the twin forks, or is as bad at another moment";
 
 /// How many of so many seeds may have an ending. A fault that strikes only some runs of a seed, or that looks
 /// like a listed kind, shows in these numbers alone.
