@@ -19,16 +19,13 @@ bool lacks_its_node(const LeaderInputs& in) {
     return !s.paused && (s.lacks_conductor || s.keeps_off() || (s.sequencer.silent() && had_time));
 }
 
-// A member that reports no turns cannot show that it has led in vain. So of those that have led since the last
-// block, the latest comes last, or two of them would keep leadership between them.
+// Of the members that have led in vain since the last block, the latest comes last, whatever its rank.
+// Otherwise it would get back the leadership that it has handed to this member for a third one.
 Successors in_turn(const LeaderInputs& in, const Successors& ranked) {
     std::map<std::pair<Term, std::size_t>, std::vector<ServerId>> groups;
     for (std::size_t rank = 0; rank < ranked.size(); ++rank)
-        for (const auto& id : ranked[rank]) {
-            const auto& row = *in.situation.peers.find(id);
-            const bool reports = row.status.protocol == peer_status::Protocol::conductord;
-            groups[{reports ? Term{} : in.watch.turns().place_of(row), rank}].push_back(id);
-        }
+        for (const auto& id : ranked[rank])
+            groups[{in.watch.turns().in_this_halt(*in.situation.peers.find(id)), rank}].push_back(id);
     return groups | std::views::values | std::ranges::to<Successors>();
 }
 

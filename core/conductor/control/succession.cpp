@@ -20,6 +20,9 @@ constexpr Duration time_to_notice_l1 = std::chrono::seconds{3};
 // The look for a report begins after the report was asked for, so its age makes it seem older than it is.
 constexpr Duration look_time = std::chrono::milliseconds{250};
 
+// From a member's last report. It may die a poll later, and then counts as in contact for two seconds.
+constexpr Duration time_to_miss_in_raft = std::chrono::seconds{4};
+
 // `order` maps a member to its key, where the greater is better, or to nothing if it is no candidate.
 template <class Order>
 Successors grouped(const peer_status::View& peers, const Order& order) {
@@ -128,12 +131,13 @@ std::optional<Verdict> out_of_turn(const LeaderFacts& facts) {
 }
 
 // A sequencer that this leader cannot reach may still reach a member that cannot produce, such as a witness.
-// That one passes leadership on.
+// That one passes leadership on, unless it is paused beside a running sequencer.
 Successors relays(const peer_status::View& peers) {
     const auto out_of_reach = [&](const ServerId& id) { return is_out_of_reach(peers, id); };
     std::vector<ServerId> ids;
     for (const auto& row : peers.rows)
         if ((row.member.voter || row.witness) && row.in_raft == Tristate::yes &&
+            (row.status.paused != Tristate::yes || row.status.active != Tristate::yes) &&
             std::ranges::any_of(row.status.successors, out_of_reach))
             ids.push_back(row.member.id);
     return ids.empty() ? Successors{} : Successors{ids};
@@ -240,6 +244,8 @@ bool outranks(const LeaderFacts& facts, const Candidate& member) {
         // A member that has led in vain must not take away the turn of the only node that may build. Nor may it
         // come back after each block of that node.
         if (has_led_in_vain(facts, member) && !(facts.has_produced && member.rested)) return false;
+        // The transfer to a member that has just died would fail, after the stop of this sequencer.
+        if (!member.row->known && member.row->age && member.row->age < time_to_miss_in_raft) return false;
     }
     const bool works = facts.own.continuation == Continuation::ready || facts.has_produced;
     if (works && !facts.own.passes && awaits_report(facts, member)) return false;
@@ -358,17 +364,9 @@ Verdict Succession::while_producing(Instant now, const LeaderFacts& facts) {
     bool urgent = false;
     const auto is_due = [&](const Candidate& member) {
         const auto& rank = member.rank;
-        // The reports of a member that has just died end before Raft misses it, and the transfer costs a stop.
-        const bool may_have_died =
-            own.continuation == Continuation::ready && member.row->age && !member.row->known;
-        const bool is_better = rank.continuation != own.continuation || rank.passes != own.passes;
-        if (is_better && !may_have_died) return urgent = true;
+        if (rank.continuation != own.continuation || rank.passes != own.passes) return urgent = true;
         const auto since = better_since_[member.id()] =
             before.contains(member.id()) ? before.at(member.id()) : now;
-        if (may_have_died) {
-            if (now < since + rules_.settle) return false;
-            return urgent = true;
-        }
         if (rank.complete != own.complete) return now >= since + rules_.settle;
         // A member that was ready at the election has only lost a race, and need not prove that it is stable.
         const bool lost_race = facts.won_at && since <= *facts.won_at + rules_.settle;

@@ -74,6 +74,11 @@ public:
         const bool reports = row.status.protocol == peer_status::Protocol::conductord;
         return reports ? of(row) : std::max(of(row), turn_in(led_, row.member.id));
     }
+    /// The same, but only a turn since the last block counts.
+    [[nodiscard]] Term in_this_halt(const peer_status::PeerEntry& row) const {
+        const bool reports = row.status.protocol == peer_status::Protocol::conductord;
+        return reports ? told_turn(row.status, row.member.id) : place_of(row);
+    }
     /// This member has passed a turn on to that one, which has not taken it. Another try could go on for ever.
     [[nodiscard]] bool was_offered_in_vain(const peer_status::PeerEntry& row) const {
         return offered_.contains(row.member.id) && turn_in(offered_, row.member.id) == of(row);

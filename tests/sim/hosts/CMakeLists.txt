@@ -115,6 +115,10 @@ endforeach()
 # The only working node is out of the second leader's reach.
 add_test(NAME sim_hosts_19191 COMMAND sim_hosts --seed 19191)
 set_tests_properties(sim_hosts_19191 PROPERTIES LABELS sim)
+# A drained member relays leadership, with a stuck sequencer and without one.
+add_test(NAME sim_hosts_5414 COMMAND sim_hosts --seed 5414)
+add_test(NAME sim_hosts_5414_stopped COMMAND sim_hosts --seed 5414 --skip 5)
+set_tests_properties(sim_hosts_5414 sim_hosts_5414_stopped PROPERTIES LABELS sim)
 # A cut link or a conductor that crashes or restarts must not lengthen the wait of a repaired node.
 foreach(seed IN ITEMS 2 6 187 287 392 1093 1418 7117 7194 7234 7331 7691 7847 7952 8721 20170 20549 21622 40565)
   add_test(NAME sim_hosts_long_outage_${seed} COMMAND sim_hosts --story long_outage --seed ${seed})

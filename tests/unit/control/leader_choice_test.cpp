@@ -274,12 +274,9 @@ TEST_CASE("a leader that produces does not stop for a member that may just have 
     auto& standby = leader.situation.peers.rows[0];
     standby.known = false;
     standby.status = {};
-    standby.age = GENERATE(as<std::optional<Duration>>{}, std::nullopt, 2s);
+    standby.age = GENERATE(as<std::optional<Duration>>{}, std::nullopt, 2s, 4s);
     leader.review();
-    CHECK((leader.choice.verdict().motive == Motive::none) == standby.age.has_value());
-    leader.now += 3s;
-    leader.review();
-    CHECK(leader.choice.verdict().motive == Motive::outranked);
+    CHECK(leader.choice.verdict().motive == (standby.age == 2s ? Motive::none : Motive::outranked));
 }
 
 TEST_CASE("the last leader's last block does not hide that op-conductor has led since",
