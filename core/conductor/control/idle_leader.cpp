@@ -44,9 +44,11 @@ bool IdleLeader::should_give_way(const LeaderInputs& in) const {
     if (in.settings.witness) return true;
     // Scripts for op-conductor add all voters at the founder, and start its sequencer, before they resume it.
     if (s.founder) return false;
-    // An operator may be running its sequencer by hand.
+    // An operator may be running its sequencer by hand. One that keeps offering a conflicting block produces
+    // nothing.
     const auto active = s.sequencer.active();
-    const bool stopped = active == Active::no || s.keeps_off() || (!s.ready() && active != Active::yes);
+    const bool stopped =
+        active == Active::no || s.keeps_off() || s.node.offers_rival || (!s.ready() && active != Active::yes);
     return ((s.lacks_conductor || s.keeps_off()) && !s.paused) ||
            (in.settings.yield_when_idle && idle_since_election_ && stopped);
 }

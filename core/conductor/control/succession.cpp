@@ -131,13 +131,16 @@ std::optional<Verdict> out_of_turn(const LeaderFacts& facts) {
 }
 
 // A sequencer that this leader cannot reach may still reach a member that cannot produce, such as a witness.
-// That one passes leadership on, unless it is paused beside a running sequencer.
+// That one passes leadership on, unless it is paused beside a sequencer that may produce.
 Successors relays(const peer_status::View& peers) {
     const auto out_of_reach = [&](const ServerId& id) { return is_out_of_reach(peers, id); };
+    const auto is_run_by_hand = [](const peer_status::Status& status) {
+        return status.paused == Tristate::yes && status.active == Tristate::yes &&
+               status.offers_rival != Tristate::yes;
+    };
     std::vector<ServerId> ids;
     for (const auto& row : peers.rows)
-        if ((row.member.voter || row.witness) && row.in_raft == Tristate::yes &&
-            (row.status.paused != Tristate::yes || row.status.active != Tristate::yes) &&
+        if ((row.member.voter || row.witness) && row.in_raft == Tristate::yes && !is_run_by_hand(row.status) &&
             std::ranges::any_of(row.status.successors, out_of_reach))
             ids.push_back(row.member.id);
     return ids.empty() ? Successors{} : Successors{ids};

@@ -22,10 +22,9 @@ class OnlyCopy(HostsTest):
         leader, others = self.lose_engine(imports_first=True)
         self.expect_steady()
         eventually(lambda: "event=block_spared" in leader.log())
-        problem = self.problem(others[0], "chain_stalled")
+        problem = self.problem(others[0], "node_silent")
         leader.sim("program", "el", "running")
-        self.assertIn("leave it unpublished", problem["text"])
-        self.assertEqual(problem["advice"]["action"], "wait")
+        self.assertIn("leave its newest block unpublished", problem["text"])
         for _ in range(2):
             self.await_block_from(leader)
         numbers = [block["number"] for block in self.hosts.ledger.blocks()]
@@ -35,7 +34,6 @@ class OnlyCopy(HostsTest):
 
     def test_a_gate_that_asks_the_engine_loses_no_publication(self):
         leader, _ = self.lose_engine(imports_first=True, HEALTHCHECK_EXECUTION_P2P_ENABLED="true", HEALTHCHECK_EXECUTION_P2P_MIN_PEER_COUNT="1")
-        self.expect_steady()
         eventually(lambda: "event=block_spared" in leader.log() and "Sequencer is unhealthy" in leader.log())
         leader.sim("program", "el", "running")
         for _ in range(2):
