@@ -84,9 +84,6 @@ LeaderChoice::Review LeaderChoice::review(const LeaderInputs& in, std::vector<Se
         expects_blocks(in) && own.continuation == Continuation::ready && in.now >= in.watch.next_block_at());
     if (import_.hangs()) own.continuation = Continuation::behind;
     if (s.health.healthy && health_has_settled(in)) healthy_at_ = in.now;
-    // A gate that fails on all members must not lengthen the block timeout of a punctual sequencer.
-    const bool young = s.health.healthy || (has_produced() && s.health.fault == FaultClass::hard);
-    if (young && health_has_settled(in)) young_at_ = in.now;
     const bool fails = !own.passes || node.dead();
     const bool begins_to_fail = fails && !failing_since_;
     failing_since_ = fails ? std::optional{failing_since_.value_or(in.now)} : std::nullopt;
@@ -140,7 +137,7 @@ bool LeaderChoice::strategy_answered(const Answer& answer) {
 Fitness LeaderChoice::fitness(const LeaderInputs& in) const {
     const auto& health = in.situation.health;
     if (health.healthy) return Fitness::healthy;
-    const bool aged = health.fault == FaultClass::stale && young_at_ >= in.watch.idle_since();
+    const bool aged = health.fault == FaultClass::stale && healthy_at_ >= in.watch.idle_since();
     // A start takes several calls, and op-conductor allows 10 s for each. The short timeout would end it half
     // done.
     const bool in_first_start = in.starting && !in.starts.failure();

@@ -88,7 +88,6 @@ private:
     Instant elected_at_;
     bool by_chance_;
     std::optional<Instant> healthy_at_;     ///< last, once its health has settled
-    std::optional<Instant> young_at_;       ///< the same, for the age of its head alone
     std::optional<Instant> failing_since_;  ///< of its checks or its node
     bool unreached_{false};                 ///< a health check cannot reach its node
     bool builds_unreached_{false};          ///< that node has built a block since, so only its port fails

@@ -144,7 +144,11 @@ std::string listed_difference(Script script, const Figures& own, const Figures& 
     if (misses_more(own, twin)) return "listed: an unpublished block";
     if (unanswered) return "listed: an unanswered stop";
     if (std::ranges::any_of(script.backgrounds, is_bad_port)) return "listed: a slow or failing port";
-    if (has(script, flapping_gate) && !has(script, node_killed)) return "listed: the rate limit";
+    // The limit does not hold up a leader whose node is gone.
+    const bool loses_node = std::ranges::any_of(script.faults, [&](const Blow& blow) {
+        return blow.kind == node_killed && blow.on_leader && blow.at == script.faults.front().at;
+    });
+    if (has(script, flapping_gate) && !loses_node) return "listed: the rate limit";
     if ((!waits_for_stop && stalls) || has(script, engine_restarts)) return "listed: a false suspicion";
     if (fails_over_early) return "listed: a short stall";
     const bool coincide = script.faults.size() == 2 && script.faults.front().at == script.faults.back().at;

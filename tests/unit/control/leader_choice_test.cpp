@@ -253,16 +253,15 @@ TEST_CASE("a failing gate does not take the only copy of a block away", "[contro
     CHECK(leader.choice.verdict().motive == Motive::outranked);
 }
 
-TEST_CASE("a gate that fails on all members does not lengthen the block timeout", "[control][leader_choice]") {
+TEST_CASE("a gate that fails on all members does not cut a heavy block short", "[control][leader_choice]") {
     LeaderFixture leader;
-    const bool has_produced = GENERATE(false, true);
-    if (has_produced) leader.choice.block_produced(leader.now, 1);
+    leader.choice.block_produced(leader.now, 1);
     leader.situation.health = unhealthy_status(FaultClass::hard);
     leader.now += 4s;
     leader.review();
     leader.situation.health = unhealthy_status(FaultClass::stale);
-    leader.now += 1s;
-    CHECK(leader.review().timed_out == has_produced);
+    leader.now += 10s;
+    CHECK_FALSE(leader.review().timed_out);
 }
 
 TEST_CASE("a leader that produces does not stop for a member that may just have died",
