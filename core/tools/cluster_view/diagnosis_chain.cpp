@@ -117,8 +117,15 @@ Advice advice_for_start(const Diagnosis& d) {
     const auto untried = [&](const Member& member) { return !has_had_its_turn(d.cluster, member); };
     const auto blocker = report.start.blocker.value_or(StartBlocker{});
     if (auto advice = advice_for_wait(d)) return *advice;
-    // Each call of a start has its time limit. A restart or a transfer would only begin a slow start anew.
-    if (report.starts_sequencer && !report.start.blocker && !d.cluster.forked(leader)) return {Action::wait};
+    // Each call of a start has its time limit. A restart or a transfer would only begin a slow start anew,
+    // unless this node must first import many blocks that another one has.
+    if (report.starts_sequencer && !report.start.blocker && !d.cluster.forked(leader)) {
+        const auto is_ahead = [&](const Member& member) {
+            return is_behind(d.cluster, leader) && !member.report->paused && !is_behind(d.cluster, member) &&
+                   untried(member);
+        };
+        return move_on(d, is_ahead).value_or(Advice{Action::wait});
+    }
     if (node_is_silent(leader)) return move_on(d, any_member).value_or(advice_for_health(leader));
     if (blocker.reason == fork || (d.cluster.forked(leader) && blocker.reason != peer_silent))
         return advice_for_fork(d);

@@ -121,6 +121,17 @@ TEST_CASE_METHOD(Three, "a slow start is left alone while no call has failed", "
     CHECK(first().advice.action != Action::wait);
 }
 
+TEST_CASE_METHOD(Three, "a start that must first catch up is left to a member that has the blocks",
+                 "[cluster_view]") {
+    a.sequencing = false;
+    a.starts_sequencer = true;
+    a.head_age_ms = a.stored_head_age_ms = 20'000;
+    a.head = Block{70, "0x46"};
+    CHECK(command() == Words{"transfer", "--to", "b"});
+    b.head = c.head = Block{71, "0x47"};
+    CHECK(first().advice.action == Action::wait);
+}
+
 TEST_CASE_METHOD(Three, "the chain has stopped only when a block is overdue", "[cluster_view]") {
     struct Pace {
         std::optional<std::int64_t> measured_ms;
