@@ -63,7 +63,7 @@ TEST_CASE("a member that has fallen silent may have an expired certificate too",
     auto& standby = leader.situation.peers.rows[0];
     standby.known = false;
     standby.status = {};
-    standby.age = 3s;
+    standby.age = 5s;
     standby.has_certificate_gate = GENERATE(false, true);
     leader.review();
     CHECK(leader.choice.verdict().successors.empty() == standby.has_certificate_gate);
