@@ -53,9 +53,11 @@ Duration slowest_call(const Script& script) {
 }
 
 // A successor reads its node's head after each posted block, and its leader has first waited for a report. So
-// the difference grows with the delay of a port, from `small_difference` at 4 s.
+// the difference grows with the delay of a port, from `small_difference` at 4 s. Under a common gate
+// op-conductor moves leadership in a circle, and may spare the only fast node, so a whole start counts.
 Duration allowance_for_ports(const Script& script) {
-    return std::max(small_difference, slowest_call(script) * 5 / 2);
+    const auto call = slowest_call(script);
+    return std::max(small_difference, has(script, Backdrop::Kind::common_gate) ? 4 * call + 3s : call * 5 / 2);
 }
 
 // Each of these costs Base's node with either program, if it meets the sequencer while that builds a block.
