@@ -192,12 +192,8 @@ TEST_CASE("an election does not repeat a turn that the winner has not given up",
 
 TEST_CASE("a node with the only copy of its block is not dead", "[control][leader_choice]") {
     LeaderFixture leader;
-    leader.choice.block_produced(leader.now, 1);
-    leader.node_head = BlockNumber{9};
-    leader.situation.node.silent_since = leader.now;
-    leader.situation.node.refuses = leader.situation.node.engine_silent = true;
+    leader.lose_engine_in_import();
     auto& standby = leader.situation.peers.rows[0].status;
-    standby.head = block(9);
     leader.now += 3s;
     REQUIRE(leader.choice.spares_only_copy(leader.inputs()));
     REQUIRE_FALSE(leader.choice.liveness(leader.inputs()).dead());
@@ -236,11 +232,7 @@ TEST_CASE("a node with the only copy of its block is not dead", "[control][leade
 
 TEST_CASE("a failing gate does not take the only copy of a block away", "[control][leader_choice]") {
     LeaderFixture leader;
-    leader.choice.block_produced(leader.now, 1);
-    leader.node_head = BlockNumber{9};
-    leader.situation.node.silent_since = leader.now;
-    leader.situation.node.refuses = leader.situation.node.engine_silent = true;
-    leader.situation.peers.rows[0].status.head = block(9);
+    leader.lose_engine_in_import();
     leader.situation.health = unhealthy_status(FaultClass::hard);
     const auto first = leader.review();
     CHECK(first.needs_look);

@@ -19,6 +19,14 @@ struct LeaderFixture {
         return {now, chosen, situation, watch, starts, node_head, false, {}, node_hangs};
     }
     LeaderChoice::Review review() { return choice.review(inputs(), {}); }
+    /// Block 10 is this leader's, and no node has it.
+    void lose_engine_in_import() {
+        choice.block_produced(now, 1);
+        node_head = BlockNumber{9};
+        situation.node.silent_since = now;
+        situation.node.refuses = situation.node.engine_silent = true;
+        situation.peers.rows[0].status.head = block(9);
+    }
 
     Instant now{start_of_time};
     PolicySettings chosen{settings()};
