@@ -1,8 +1,8 @@
 // Keeps a leader whose node has the only copy of its newest block
 // (docs/design/control-loop.md#the-only-copy-of-a-block). An op-node that publishes after its import repeats
 // that import while its engine is away. A stop makes it drop the block, and no other node can publish it. An
-// op-node that publishes first has sent the block to the standbys long before it could count as dead. One
-// object serves one term. Pure.
+// op-node that publishes first looks the same until a standby has imported the block. One object
+// serves one term. Pure.
 #pragma once
 
 #include <optional>
@@ -28,8 +28,8 @@ public:
     /// The last block that this leader has waited for.
     [[nodiscard]] std::optional<BlockNumber> spared() const { return spared_; }
 
-    /// It covers an engine that is away for 5 s, op-node's pause of 1 s, and the import. Outside nodes ask for
-    /// a missing block every two block times, so a dead engine costs them 12 s with blocks of 2 s.
+    /// It covers an engine that is away for 5 s, op-node's pause of 1 s, and the import. A dead engine costs
+    /// all of it.
     static constexpr Duration longest_wait = std::chrono::seconds{8};
 
 private:
