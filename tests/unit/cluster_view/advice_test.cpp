@@ -108,6 +108,14 @@ TEST_CASE_METHOD(Three, "a sequencer that builds nothing is a stopped chain, one
     CHECK(command() == Words{"resume", "a"});
 }
 
+TEST_CASE_METHOD(Three, "a leader that spares the only copy of a block is left alone", "[cluster_view]") {
+    a.head_age_ms = a.stored_head_age_ms = 13'000;
+    a.spares_only_copy = true;
+    CHECK(first().code == Code::chain_stalled);
+    CHECK(first().advice.action == Action::wait);
+    CHECK_THAT(first().text, Catch::Contains("would leave it unpublished"));
+}
+
 TEST_CASE_METHOD(Three, "a slow start is left alone while no call has failed", "[cluster_view]") {
     a.sequencing = GENERATE(std::optional{false}, std::optional<bool>{});
     a.health = b.health = c.health = Health::stalled;
