@@ -48,6 +48,11 @@ func (c *Cluster) exchange(h *Host, kind string) {
 
 // lead transfers leadership to a host, unless it leads already.
 func (c *Cluster) lead(to *Host) {
+	// An op-conductor whose peers have restarted loses its first election on its stale connections.
+	if from := c.leaderOtherThan(nil); from != to && to.kind == opConductor {
+		_, _ = try[any](timeLimit, from.conductorURL(), "conductor_transferLeaderToServer", to.id, to.raftAddress())
+		c.testbed.within(time.Second, to.leads)
+	}
 	if from := c.leaderOtherThan(nil); from != to {
 		from.callConductor("transferLeaderToServer", to.id, to.raftAddress())
 		c.testbed.await(to.id+" to lead", timeLimit, to.leads)
