@@ -61,8 +61,9 @@ struct Standing {
     /// Set if a program refuses connections, or has told no head for `silence_limit`: since when. It is not set
     /// if the node has committed a block during that silence, because then only a port is at fault.
     std::optional<Instant> silent_since{};
-    bool refuses{false};        ///< that program refuses connections; any other silence is only a guess
-    bool engine_silent{false};  ///< that program is the execution client
+    bool refuses{false};                ///< that program refuses connections; any other silence is only a guess
+    bool engine_silent{false};          ///< that program is the execution client
+    std::optional<Instant> heard_at{};  ///< when the node last got a block by gossip
     /// The block on which the node would build, if `newest` is that of its execution client.
     [[nodiscard]] Head own_head(const Head& newest) const {
         return rewind && rewind->newest == newest ? rewind->own : newest;

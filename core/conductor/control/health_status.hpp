@@ -59,6 +59,8 @@ struct HealthStatus {
     /// failing gates.
     Duration fault_cooldown{};
     std::string gate{};  ///< the name of the first failing gate
+    /// When the last of the failing gates began to fail. An old head and a missing builder do not count.
+    std::optional<Instant> failed_at{};
     friend bool operator==(const HealthStatus&, const HealthStatus&) = default;
 };
 

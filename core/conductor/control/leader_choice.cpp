@@ -113,7 +113,9 @@ LeaderChoice::Review LeaderChoice::review(const LeaderInputs& in, std::vector<Se
                                 .had_turn = in.watch.had_turn(),
                                 .turns = in.watch.turns(),
                                 .term = may_pass_on ? s.term : Term{},
-                                .elected_at = elected_at_};
+                                .elected_at = elected_at_,
+                                .gate_failed_at = s.health.failed_at,
+                                .heard_at = s.node.heard_at};
         verdict_ = succession_.decide(in.now, facts);
     }
     return {.needs_reports = begins_to_fail || verdict_.awaits_turn,

@@ -23,6 +23,9 @@ constexpr Duration look_time = std::chrono::milliseconds{250};
 // From a member's last report. It may die a poll later, and then counts as in contact for two seconds.
 constexpr Duration time_to_miss_in_raft = std::chrono::seconds{4};
 
+// A member notices up to so much later that its node has got a block by gossip.
+constexpr Duration time_to_hear = std::chrono::seconds{2};
+
 // `order` maps a member to its key, where the greater is better, or to nothing if it is no candidate.
 template <class Order>
 Successors grouped(const peer_status::View& peers, const Order& order) {
@@ -237,6 +240,26 @@ bool relieves_hung_import(const LeaderFacts& facts, const Candidate& member) {
            rank.complete >= facts.own.complete;
 }
 
+// Both fail a gate, so their ranks are equal. But that member's node has heard blocks since its newest failure,
+// which one without peers has not. And no node hears this leader, which may have lost its peers or its signer.
+// If its failure is known to leave gossip alone, the standbys may be the ones that are cut off, so it stays.
+// Leadership thus moves only to an older failure, or away from a deaf node, and cannot go in a circle.
+bool relieves_mute_leader(const LeaderFacts& facts, const Candidate& member) {
+    const auto& status = member.row->status;
+    if (facts.own.passes || !facts.gate_failed_at || !status.gossip_missing || !status.unheard) return false;
+    const auto heard_since = [](const PeerEntry& row, Instant time) {
+        return row.asked_at && row.status.unheard && *row.asked_at - *row.status.unheard > time + time_to_hear;
+    };
+    const auto failed_at = *facts.gate_failed_at;
+    const auto hears_leader = [&](const PeerEntry& row) {
+        return heard_since(row, std::max(failed_at, facts.elected_at));
+    };
+    const bool is_deaf = facts.heard_at <= failed_at + time_to_hear;
+    return status.failing > *status.unheard + time_to_hear &&
+           std::ranges::none_of(facts.peers.rows, hears_leader) &&
+           (is_deaf || !heard_since(*member.row, failed_at));
+}
+
 // This leader may be the only one that can produce, so it gives way only to a member that is ready and better.
 bool outranks(const LeaderFacts& facts, const Candidate& member) {
     const auto& rank = member.rank;
@@ -253,7 +276,8 @@ bool outranks(const LeaderFacts& facts, const Candidate& member) {
     const bool works = facts.own.continuation == Continuation::ready || facts.has_produced;
     if (works && !facts.own.passes && awaits_report(facts, member)) return false;
     if (rank.continuation == Continuation::unknown) return facts.tries_unknown;
-    return rank.continuation == Continuation::ready && rank > facts.own;
+    return rank.continuation == Continuation::ready &&
+           (rank > facts.own || relieves_mute_leader(facts, member));
 }
 
 // The criteria have the order of Candidate::order().
@@ -367,7 +391,9 @@ Verdict Succession::while_producing(Instant now, const LeaderFacts& facts) {
     bool urgent = false;
     const auto is_due = [&](const Candidate& member) {
         const auto& rank = member.rank;
-        if (rank.continuation != own.continuation || rank.passes != own.passes) return urgent = true;
+        if (rank.continuation != own.continuation || rank.passes != own.passes ||
+            relieves_mute_leader(facts, member))
+            return urgent = true;
         const auto since = better_since_[member.id()] =
             before.contains(member.id()) ? before.at(member.id()) : now;
         if (rank.complete != own.complete) return now >= since + rules_.settle;

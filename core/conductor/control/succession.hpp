@@ -72,6 +72,8 @@ struct LeaderFacts {
     Turns turns{};
     Term term{};  ///< zero if this leader takes every turn that it gets
     Instant elected_at{};
+    std::optional<Instant> gate_failed_at{};  ///< as HealthStatus::failed_at
+    std::optional<Instant> heard_at{};        ///< when its node last got a block by gossip
 };
 
 /// The members that could take over from a leader that produces nothing. `least` is what their nodes must

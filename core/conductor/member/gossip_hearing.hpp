@@ -33,6 +33,7 @@ public:
             heard_at_ = now;
     }
 
+    [[nodiscard]] std::optional<Instant> heard_at() const { return heard_at_; }
     /// The time since the node last heard a block, or peer_status::long_ago. Empty until it has had a chance.
     [[nodiscard]] std::optional<Duration> unheard(Instant now) const {
         if (heard_at_) return now - *heard_at_;

@@ -154,6 +154,8 @@ report::Facts Member::current_facts() const {
 
     out.health = checked_health();
     if (const auto passed_at = loop_.certificates_passed_at()) out.certificates_passed = now() - *passed_at;
+    if (const auto failed_at = situation.health.failed_at) out.failing = now() - *failed_at;
+    out.unheard = watch_.hearing().unheard(now());
     out.unproven_gate = loop_.has_unproven_gate();
     if (situation.sequencer.active() == control::Active::no || situation.sequencing())
         out.active = situation.sequencer.active();
@@ -200,8 +202,6 @@ report::Report Member::full_report(const report::Facts& facts) const {
     out.starts_sequencer = policy.starts_sequencer();
     out.spares_only_copy = policy.spares_only_copy();
     out.awaits_certificate = policy.awaits_certificate();
-    if (const auto unheard = watch_.hearing().unheard(now()); unheard && !has_foreign_node())
-        out.unheard_ms = *unheard / std::chrono::milliseconds{1};
     node().add_details(now(), out);
     if (out.node_blocker.text.empty()) out.node_blocker.text = situation.node_misconfigured;
     out.stop_failed = situation.sequencer.resists_stop();

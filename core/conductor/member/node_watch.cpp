@@ -183,6 +183,7 @@ void NodeWatch::pass_on() {
     standing_.follow(deps_.loop.policy().situation());
     if (deps_.loop.policy().situation().sequencer.active() == control::Active::no) built_at_ = Instant::min();
     auto current = standing_.standing(deps_.clock.now());
+    current.heard_at = hearing_.heard_at();
     for (const auto* questions : {&evidence_, &head_}) {
         if (current.refuses || !is_silent(*questions)) continue;
         // The question for evidence may wait for the engine too, so its silence can be part of the engine's.

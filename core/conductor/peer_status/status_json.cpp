@@ -70,6 +70,8 @@ void all_fields(auto& s, auto&& f) {
     f("passedOnTerm", s.passed_on_in, hint);
     f("nodeSeenMs", s.node_seen, hint);
     f("certificatesPassedMs", s.certificates_passed, hint);
+    f("failingMs", s.failing, hint);
+    f("unheardMs", s.unheard, hint);
     f("relapseWaitMs", s.relapse_wait, hint);
     f("rpcAddress", s.rpc_address, if_set);
     f("genesis", s.genesis, if_set);

@@ -23,7 +23,7 @@ void disown_node(Facts& facts, bool keeps_off) {
     facts.forked = Tristate::unknown;
     facts.unstored = Tristate::no;
     facts.abandoned = facts.departed = facts.receives_blocks = facts.drops_head = false;
-    facts.gossip_missing.reset();
+    facts.gossip_missing = facts.unheard = std::nullopt;
     if (keeps_off) facts.active = Tristate::no;
 }
 
@@ -67,6 +67,7 @@ Report report_of(const Facts& facts) {
     out.rank.gave_up = facts.gave_up;
     out.rank.relapse_wait_ms = whole_ms(facts.relapse_wait);
     out.gossip_missing_ms = whole_ms(facts.gossip_missing);
+    out.unheard_ms = whole_ms(facts.unheard);
     out.witness = facts.witness;
     out.has_builder = facts.builder == Tristate::yes;
     out.guards_commits = facts.guards_commits;

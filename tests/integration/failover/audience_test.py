@@ -1,5 +1,5 @@
 """The leader stores blocks that no other node gets: a failed signer, a silent split, and a missed hard fork."""
-# ctest: COST 150
+# ctest: COST 190
 import json
 import re
 import time
@@ -43,6 +43,33 @@ class Audience(HostsTest):
         self.assertTrue(problem["fix"].startswith("Check the peers"), problem["fix"])
         leader.ctl(problem["fix"].rpartition("conductorctl ")[2])
         self.assert_one_growing_chain()
+
+    def lose_gossip_beside_a_common_gate(self, *losers):
+        """Cuts off the members with these places in `roles`, and returns that list."""
+        hosts = self.make_hosts(CONTROL_BLOCK_TIMEOUT="0s")
+        fuse = hosts.folder / "blown"
+        for host in hosts.all:
+            (host.folder / "conf.d/check.toml").write_text(
+                f'[[health]]\nname = "fuse"\nplugin = "io.conductord.exec"\noptions.command = ["/bin/sh", "-c", "test ! -e {fuse} || exit 2"]\n')
+        hosts.bootstrap().await_readiness()
+        roles = hosts.roles()
+        fuse.touch()
+        eventually(lambda: all(host.call("conductor_peerStatus").get("failingMs", 0) > 5000 for host in roles))
+        roles[0].sim("link", "cut")
+        for place in losers:
+            roles[place].sim("peerCount", 0)
+        return roles
+
+    def test_a_leader_without_peers_gives_way_although_another_gate_fails_everywhere(self):
+        leader, *standbys = self.lose_gossip_beside_a_common_gate(0)
+        until(lambda: any(host.call("conductor_leader") for host in standbys), 20)
+        self.await_block_from(*standbys)
+        self.assert_stays(lambda: not leader.call("conductor_leader"), 10)
+        self.assert_one_growing_chain()
+
+    def test_a_leader_stays_if_the_standbys_lose_their_peers_too(self):
+        leader, *_ = self.lose_gossip_beside_a_common_gate(0, 1, 2)
+        self.assert_stays(lambda: leader.call("conductor_leader"), 12)
 
     def test_the_peers_of_another_program_are_no_evidence(self):
         leader = self.make_hosts(node="kona").bootstrap().leader()

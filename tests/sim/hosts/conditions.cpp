@@ -208,6 +208,10 @@ bool answers_as_op_conductor(const Condition& condition) {
     return forms.at(condition.form).begin == report_less<Reports::op_conductor>;
 }
 
+bool answers_as_last_release(const Condition& condition) {
+    return forms.at(condition.form).begin == report_less<Reports::last_release>;
+}
+
 bool hides_head(const Condition& condition) {
     return answers_as_op_conductor(condition) || condition.kind == wrong_url || condition.kind == slow_node ||
            (condition.kind == no_reserve && !keeps_from_building(condition) && !fails_a_gate(condition));

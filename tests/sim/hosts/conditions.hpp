@@ -39,6 +39,7 @@ using Conditions = std::vector<Condition>;
 /// Its hosts build nothing, although they pass their gates.
 [[nodiscard]] bool keeps_from_building(const Condition& condition);
 [[nodiscard]] bool answers_as_op_conductor(const Condition& condition);
+[[nodiscard]] bool answers_as_last_release(const Condition& condition);
 /// Its hosts may report no recent head of the cluster's chain.
 [[nodiscard]] bool hides_head(const Condition& condition);
 [[nodiscard]] bool fails_a_gate(const Condition& condition);

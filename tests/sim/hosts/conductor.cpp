@@ -64,17 +64,18 @@ RaftLoop::Events Conductor::raft_events() {
 void Conductor::reload_checks() {
     auto plans = settings_.member.health.checks;
     std::vector<control::HealthCheck*> checks{&driver_, &gate_};
-    const auto add = [&](const char* name, control::CheckRole role, CustomCheck& check) {
-        plans.push_back({.settings = {.instance = name, .role = role, .tests_certificate = true}});
+    const auto add = [&](const char* name, control::CheckRole role, CustomCheck& check, bool certificate) {
+        plans.push_back({.settings = {.instance = name, .role = role, .tests_certificate = certificate}});
         checks.push_back(&check);
     };
-    if (host.has_certificate_gate) add("signer", control::CheckRole::gate, certificate_gate_);
-    if (host.has_certificate_advice) add("archive", control::CheckRole::advice, certificate_advice_);
+    if (host.has_signer_gate || host.has_certificate_gate)
+        add("signer", control::CheckRole::gate, signer_gate_, host.has_certificate_gate);
+    if (host.has_certificate_advice) add("archive", control::CheckRole::advice, certificate_advice_, true);
     member_.replace_checks(plans, std::move(checks));
 }
 
 void Conductor::begin() {
-    if (host.has_certificate_gate || host.has_certificate_advice) reload_checks();
+    if (host.has_signer_gate || host.has_certificate_gate || host.has_certificate_advice) reload_checks();
     later(1ms, [this] { probe_node(); });
     open_log();
 }

@@ -96,9 +96,10 @@ private:
     Driver driver_{*this, raft_, settings_.daemon};
     CustomCheck gate_{[&node = host.node, &of = host] {
         return node.custom_gate_fails || node.fails_standing_gate ||
-               (node.gate_asks_engine && node.engine_down) || (node.signer_down && !of.has_certificate_gate);
+               (node.gate_asks_engine && node.engine_down) ||
+               (node.signer_down && !of.has_certificate_gate && !of.has_signer_gate);
     }};
-    CustomCheck certificate_gate_{[&node = host.node] { return node.signer_down; }};
+    CustomCheck signer_gate_{[&node = host.node] { return node.signer_down; }};
     CustomCheck certificate_advice_{[&node = host.node] { return node.advice_fails; }};
     PeerCalls peers_{*this, settings_.daemon};
     SavedFiles saved_{*this};

@@ -245,6 +245,8 @@ plant(lone_member_stops_a_neighbour conductor/member/chain_watch.cpp
 plant(paused_target_gives_way_at_once conductor/control/idle_leader.cpp [[    if (handed_at_ &&]] [[    if (!PLANTED && handed_at_ &&]])
 plant(slow_successor_counts_as_dead conductor/control/node_liveness.cpp
   [[ fails_single_calls = ]] [[ fails_single_calls = PLANTED || ]])
+plant(mute_leader_stays_beside_a_failing_gate conductor/control/succession.cpp
+  [[    if (facts.own.passes || !facts.gate_failed_at]] [[    if (PLANTED || facts.own.passes || !facts.gate_failed_at]])
 plant(quick_stop_drops_the_only_copy conductor/control/only_copy.cpp
   [[    if (!facts.waits_since || ]] [[    if (PLANTED || !facts.waits_since || ]])
 

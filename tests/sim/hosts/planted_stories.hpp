@@ -84,6 +84,7 @@ namespace conductor::sim::hosts {
         {"slow_import_chooses_an_unfit_member", "twins"},
         {"paused_target_gives_way_at_once", "twins"},
         {"slow_successor_counts_as_dead", "twins"},
+        {"mute_leader_stays_beside_a_failing_gate", "twins"},
         {"quick_stop_drops_the_only_copy", "twins"},
         {"chat_ignores_severity", "chat"},
         {"chat_ignores_causes", "chat"},
@@ -112,6 +113,8 @@ struct Hunt {
     if (fault == "slow_import_chooses_an_unfit_member") return {.first = 16'800, .seeds = 20'000};
     // The same: the engine must go away in an import, and return with all its blocks.
     if (fault == "quick_stop_drops_the_only_copy") return {.first = 2'713'900, .seeds = 20'000};
+    // The same: one standby is down, the other fails a gate, and the leader loses its peers or its signer.
+    if (fault == "mute_leader_stays_beside_a_failing_gate") return {.first = 13'000, .seeds = 20'000};
     // It needs a rare pair of events, and no standing condition.
     return {.plain = fault == "pace_keeps_a_killed_node"};
 }

@@ -100,9 +100,15 @@ std::string listed_difference(Script script, const Figures& own, const Figures& 
     if (own.stuck > std::max(twin.stuck, lasting_blows(script))) return {};
     if ((has(script, peers_lost) || has(script, signer_down)) && slowest_call(script) > 4s)
         return "listed: lost peers beside a very slow port";
-    if (fails_gate_on_standby(script) &&
-        (has(script, no_peers) || has(script, peers_lost) || has(script, signer_down)))
-        return "listed: lost peers beside a common gate";
+    const bool is_mute_beside_gate =
+        (has(script, common_gate) || std::ranges::any_of(script.conditions, fails_a_gate)) &&
+        (has(script, no_peers) || has(script, peers_lost) || has(script, signer_down));
+    // The standby must be ready, and report that it has heard a block within 2 s.
+    if (is_mute_beside_gate &&
+        (slowest_call(script) > 1s || std::ranges::any_of(script.conditions, answers_as_last_release)))
+        return "listed: lost peers without evidence";
+    if (is_mute_beside_gate && has(script, builds_nothing) && own.gap < twin.gap + wasted_turn)
+        return "listed: lost peers without evidence";
 
     // op-conductor mostly sits such a stall out. A failover can then meet any port that keeps a node from
     // starting.
@@ -144,6 +150,7 @@ std::string listed_difference(Script script, const Figures& own, const Figures& 
     if (own.gap >= twin.gap + bound || own.lag >= twin.lag + bound) return {};
     if (own.stuck > twin.stuck) return "listed: a fault during a block";
     if (misses_more(own, twin)) return "listed: an unpublished block";
+    if (is_mute_beside_gate) return "listed: lost peers beside a failing gate";
     if (unanswered) return "listed: an unanswered stop";
     if (std::ranges::any_of(script.backgrounds, is_bad_port)) return "listed: a slow or failing port";
     // The limit does not hold up a leader whose node is gone.
@@ -171,8 +178,9 @@ unsigned counted_with(const std::string& kind) {
         {"listed: an unanswered stop", 46},
         {"listed: an unpublished block", 4},
         {"listed: kona-node cannot be stopped", 34},
-        {"listed: lost peers beside a common gate", 18},
+        {"listed: lost peers beside a failing gate", 9},
         {"listed: lost peers beside a very slow port", 135},
+        {"listed: lost peers without evidence", 6},
         {"listed: no node can be started", 20},
         {"listed: the rate limit", 6},
     };

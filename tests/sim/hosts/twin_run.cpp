@@ -83,6 +83,11 @@ private:
         // Raft prefers one of two equal standbys. Which of them a background reaches is luck.
         if (world_.one_in(2)) std::swap(hosts_[1], hosts_[2]);
         world_.actors.sleep(begins_ - now());
+        if (std::ranges::contains(script_.backgrounds, Backdrop::Kind::common_gate, &Backdrop::kind))
+            for (auto* host : hosts_) {
+                host->has_signer_gate = true;
+                host->conductor->reload_checks();
+            }
         begin_conditions(script_.conditions, hosts_);
     }
 

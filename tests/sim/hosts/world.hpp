@@ -71,6 +71,7 @@ struct Host {
     bool mute{false};  ///< it neither gives nor gets reports, as an older version behind a firewall
     Reports reports{Reports::whole};
     bool has_stray_caller{false};        ///< a sequencer of another chain has its conductor's URL
+    bool has_signer_gate{false};         ///< the signer has a gate of its own
     bool has_certificate_gate{false};    ///< a gate asks the signer with a client certificate
     bool has_certificate_advice{false};  ///< an advisory check asks some other server with one
     Firewall firewall{Firewall::none};

@@ -158,6 +158,15 @@ TEST_CASE("the status tells whether staleness, the builder or missing results ar
     CHECK(fold.record(t0, 0, good).only_partial);
 }
 
+TEST_CASE("the status tells when the last of the failing gates began to fail", "[control][health]") {
+    HealthAggregator fold{{gate("a"), gate("b"), gate("c")}};
+    CHECK_FALSE(fold.record(t0, 2, bad(FaultClass::stale)).failed_at);
+    CHECK(fold.record(t0 + 1s, 1, bad(FaultClass::hard)).failed_at == t0 + 1s);
+    CHECK(fold.record(t0 + 2s, 0, bad(FaultClass::hard)).failed_at == t0 + 2s);
+    CHECK(fold.record(t0 + 3s, 1, bad(FaultClass::hard)).failed_at == t0 + 2s);
+    CHECK(fold.record(t0 + 4s, 0, good).failed_at == t0 + 1s);
+}
+
 TEST_CASE("the health reported to other members follows from status and heads", "[control][health]") {
     HealthStatus health;
     CHECK(own_health(health, block(7), block(7)) == peer_status::Health::healthy);

@@ -69,6 +69,56 @@ TEST_CASE("a member that has fallen silent may have an expired certificate too",
     CHECK(leader.choice.verdict().successors.empty() == standby.has_certificate_gate);
 }
 
+TEST_CASE("a leader that nobody hears gives way to a member with an older failure",
+          "[control][leader_choice]") {
+    LeaderFixture leader;
+    leader.choice.block_produced(leader.now, 1);
+    leader.now += 60s;
+    auto& health = leader.situation.health = unhealthy_status(FaultClass::hard);
+    health.failed_at = leader.now;
+    leader.watch.node_worked(leader.now);
+    leader.review();
+    leader.now += 6s;
+    auto& rows = leader.situation.peers.rows;
+    rows = {standby(peer_b, peer_status::Continuation::ready)};
+    rows[0].asked_at = leader.now;
+    rows[0].status.health = peer_status::Health::unhealthy;
+    rows[0].status.failing = 30s;
+    rows[0].status.unheard = rows[0].status.gossip_missing = 6s;
+    const auto gives_way = [&] {
+        leader.review();
+        return leader.choice.verdict().motive == Motive::outranked;
+    };
+    REQUIRE(gives_way());
+
+    SECTION("unless that member has failed when it lost gossip") {
+        rows[0].status.failing = 5s;
+        CHECK_FALSE(gives_way());
+    }
+    SECTION("unless that member only waits for a heavy block") {
+        rows[0].status.gossip_missing.reset();
+        CHECK_FALSE(gives_way());
+    }
+    SECTION("unless a third member hears it") {
+        rows.push_back(rows[0]);
+        rows[1].member.id = peer_c;
+        rows[1].status.gossip_missing.reset();
+        rows[1].status.unheard = 1s;
+        CHECK_FALSE(gives_way());
+    }
+    SECTION("unless it was heard after its own failure") {
+        health.failed_at = leader.now - 30s;
+        CHECK_FALSE(gives_way());
+    }
+    SECTION("after an election, only if its own node has heard nothing since its failure") {
+        health.failed_at = leader.now - 30s;
+        leader.choice = {leader.now - 6s, {}, true};
+        const bool has_heard = GENERATE(false, true);
+        if (has_heard) leader.situation.node.heard_at = leader.now - 6s;
+        CHECK(gives_way() == !has_heard);
+    }
+}
+
 TEST_CASE("a member that restarts during a halt keeps its place in the turns", "[control][leader_choice]") {
     LeaderFixture leader;
     leader.situation.health = unhealthy_status(FaultClass::stale);
