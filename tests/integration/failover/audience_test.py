@@ -47,14 +47,15 @@ class Audience(HostsTest):
     def lose_gossip_beside_a_common_gate(self, *losers):
         """Cuts off the members with these places in `roles`, and returns that list."""
         hosts = self.make_hosts(CONTROL_BLOCK_TIMEOUT="0s")
-        fuse = hosts.folder / "blown"
+        fuse, config = hosts.folder / "blown", hosts.folder / "fuse.toml"
+        config.write_text('[[health]]\nname = "fuse"\nplugin = "io.conductord.exec"\n'
+                          f'options.command = ["/bin/sh", "-c", "test ! -e {fuse} || exit 2"]\n')
         for host in hosts.all:
-            (host.folder / "conf.d/check.toml").write_text(
-                f'[[health]]\nname = "fuse"\nplugin = "io.conductord.exec"\noptions.command = ["/bin/sh", "-c", "test ! -e {fuse} || exit 2"]\n')
+            host.set(CONFIG=str(config))
         hosts.bootstrap().await_readiness()
-        roles = hosts.roles()
         fuse.touch()
-        eventually(lambda: all(host.call("conductor_peerStatus").get("failingMs", 0) > 5000 for host in roles))
+        eventually(lambda: all(host.call("conductor_peerStatus").get("failingMs", 0) > 5000 for host in hosts.all[:3]))
+        roles = hosts.roles()
         roles[0].sim("link", "cut")
         for place in losers:
             roles[place].sim("peerCount", 0)
