@@ -104,12 +104,12 @@ endforeach()
 # A dead leader beside slow standbys; a standby that cannot build beside one that fails a gate. A silent port beside
 # op-conductor; a slow successor that lacks a block; two standbys that cannot build. An engine returns during a failed import.
 # A slow standby shows the newest block only at times. The only node comes back without that block.
-# A node builds although its port fails (three seeds). A slow node has just started. A standby has just died. A successor
-# is too slow to catch up. op-conductor returns a turn. Two members that look fit pass over the third.
+# A node builds although its port fails (three seeds). A slow node has just started. A standby has just died.
+# op-conductor returns a turn. Two members that look fit pass over the third.
 # The only node with a working port refuses its first post. A node without peers is elected beside a failing gate.
 # None of these may pass only because op-conductor is as bad at another moment.
 foreach(seed IN ITEMS 1596 2664 2130 13975 17986 13519 18347 2704354 5010553 5013908 8093
-    2992 13036 2714630 2716538 2717299 5005605 5007184 2707161 11252 5003310)
+    2992 13036 2714630 2716538 2717299 5007184 2707161 11252 5003310)
   add_test(NAME sim_hosts_twins_${seed} COMMAND sim_hosts --twins --seed ${seed})
   set_tests_properties(sim_hosts_twins_${seed} PROPERTIES TIMEOUT 900 LABELS sim FAIL_REGULAR_EXPRESSION "another moment")
 endforeach()

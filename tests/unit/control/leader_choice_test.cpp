@@ -119,6 +119,23 @@ TEST_CASE("a leader that nobody hears gives way to a member with an older failur
     }
 }
 
+TEST_CASE("a leader that still lacks many short blocks after the catch-up timeout gives way",
+          "[control][leader_choice]") {
+    LeaderFixture leader;
+    leader.chosen.depth_by_block_time = true;
+    leader.situation.sequencer = SequencerState{Active::no};
+    for (std::uint64_t number = 100; number <= 110; ++number)
+        leader.watch.block_stored(leader.now, BlockNumber{number}, number / 5, false);
+    leader.situation.head = block(110);
+    leader.situation.peers.rows = {standby(peer_b, peer_status::Continuation::ready)};
+    const bool is_over = GENERATE(false, true);
+    leader.now += leader.chosen.catchup_timeout - (is_over ? 0ms : 1ms);
+    auto inputs = leader.inputs();
+    inputs.node_seen_at = leader.now;
+    (void)leader.choice.review(inputs, {});
+    CHECK(leader.choice.verdict().motive == (is_over ? Motive::outranked : Motive::none));
+}
+
 TEST_CASE("a member that restarts during a halt keeps its place in the turns", "[control][leader_choice]") {
     LeaderFixture leader;
     leader.situation.health = unhealthy_status(FaultClass::stale);
