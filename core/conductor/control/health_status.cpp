@@ -153,8 +153,10 @@ HealthStatus HealthAggregator::health(Instant now) const {
         partial = partial && fault == FaultClass::builder_partial;
         faults = faults && state.fault;
         certificates = certificates && check.settings.tests_certificate;
-        if (fault != FaultClass::stale && fault != FaultClass::builder_partial)
+        if (fault != FaultClass::stale && fault != FaultClass::builder_partial) {
+            health.failing.insert(check.settings.instance);
             health.failed_at = std::max(health.failed_at, state.fault ? check.unknown_since : check.since);
+        }
         health.fault_cooldown = std::max(health.fault_cooldown, check.settings.fault_cooldown);
         if (!std::exchange(health.healthy, false)) continue;  // the first failing gate gives the text
 

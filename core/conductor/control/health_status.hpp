@@ -6,6 +6,7 @@
 #include <cstddef>
 #include <cstdint>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -59,8 +60,9 @@ struct HealthStatus {
     /// failing gates.
     Duration fault_cooldown{};
     std::string gate{};  ///< the name of the first failing gate
-    /// When the last of the failing gates began to fail. An old head and a missing builder do not count.
-    std::optional<Instant> failed_at{};
+    /// The names of the failing gates. An old head and a missing builder do not count.
+    std::set<std::string> failing{};
+    std::optional<Instant> failed_at{};  ///< when the last of those began to fail
     friend bool operator==(const HealthStatus&, const HealthStatus&) = default;
 };
 

@@ -114,6 +114,7 @@ LeaderChoice::Review LeaderChoice::review(const LeaderInputs& in, std::vector<Se
                                 .turns = in.watch.turns(),
                                 .term = may_pass_on ? s.term : Term{},
                                 .elected_at = elected_at_,
+                                .failing_gates = s.health.failing,
                                 .gate_failed_at = s.health.failed_at,
                                 .heard_at = s.node.heard_at};
         verdict_ = succession_.decide(in.now, facts);

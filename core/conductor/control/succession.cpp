@@ -240,24 +240,30 @@ bool relieves_hung_import(const LeaderFacts& facts, const Candidate& member) {
            rank.complete >= facts.own.complete;
 }
 
-// Both fail a gate, so their ranks are equal. But that member's node has heard blocks since its newest failure,
-// which one without peers has not. And no node hears this leader, which may have lost its peers or its signer.
-// If its failure is known to leave gossip alone, the standbys may be the ones that are cut off, so it stays.
-// Leadership thus moves only to an older failure, or away from a deaf node, and cannot go in a circle.
+bool has_heard_since(const PeerEntry& row, Instant time) {
+    const auto& status = row.status;
+    if (!status.unheard)
+        return status.head && status.continuation == Continuation::ready && !status.gossip_missing;
+    return row.asked_at && *row.asked_at - *status.unheard > time + time_to_hear;
+}
+
+// Both are unhealthy, so their ranks are equal. But no node hears this leader, and it fails a gate that the
+// member passes, as when it has lost its peers or its signer. Leadership moves only to fewer failures, to an
+// older one, or away from a deaf node, so it makes no circle.
 bool relieves_mute_leader(const LeaderFacts& facts, const Candidate& member) {
     const auto& status = member.row->status;
     if (facts.own.passes || !facts.gate_failed_at || !status.gossip_missing || !status.unheard) return false;
-    const auto heard_since = [](const PeerEntry& row, Instant time) {
-        return row.asked_at && row.status.unheard && *row.asked_at - *row.status.unheard > time + time_to_hear;
-    };
+    if (std::ranges::includes(status.failing_gates, facts.failing_gates)) return false;
     const auto failed_at = *facts.gate_failed_at;
     const auto hears_leader = [&](const PeerEntry& row) {
-        return heard_since(row, std::max(failed_at, facts.elected_at));
+        return has_heard_since(row, std::max(failed_at, facts.elected_at));
     };
-    const bool is_deaf = facts.heard_at <= failed_at + time_to_hear;
-    return status.failing > *status.unheard + time_to_hear &&
-           std::ranges::none_of(facts.peers.rows, hears_leader) &&
-           (is_deaf || !heard_since(*member.row, failed_at));
+    if (std::ranges::any_of(facts.peers.rows, hears_leader)) return false;
+    // If this failure is known to leave gossip alone, the standbys are probably the ones that are cut off.
+    if (facts.heard_at > failed_at + time_to_hear && has_heard_since(*member.row, failed_at)) return false;
+    // A further failure of that member may be the loss of its peers, unless it has heard a block since.
+    return std::ranges::includes(facts.failing_gates, status.failing_gates) ||
+           status.failing > *status.unheard + time_to_hear;
 }
 
 // This leader may be the only one that can produce, so it gives way only to a member that is ready and better.

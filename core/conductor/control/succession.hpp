@@ -72,6 +72,7 @@ struct LeaderFacts {
     Turns turns{};
     Term term{};  ///< zero if this leader takes every turn that it gets
     Instant elected_at{};
+    std::set<std::string> failing_gates{};    ///< as HealthStatus::failing
     std::optional<Instant> gate_failed_at{};  ///< as HealthStatus::failed_at
     std::optional<Instant> heard_at{};        ///< when its node last got a block by gossip
 };

@@ -154,6 +154,7 @@ report::Facts Member::current_facts() const {
 
     out.health = checked_health();
     if (const auto passed_at = loop_.certificates_passed_at()) out.certificates_passed = now() - *passed_at;
+    out.failing_gates = situation.health.failing;
     if (const auto failed_at = situation.health.failed_at) out.failing = now() - *failed_at;
     out.unheard = watch_.hearing().unheard(now());
     out.unproven_gate = loop_.has_unproven_gate();

@@ -70,6 +70,7 @@ void all_fields(auto& s, auto&& f) {
     f("passedOnTerm", s.passed_on_in, hint);
     f("nodeSeenMs", s.node_seen, hint);
     f("certificatesPassedMs", s.certificates_passed, hint);
+    f("failingGates", s.failing_gates, hint);
     f("failingMs", s.failing, hint);
     f("unheardMs", s.unheard, hint);
     f("relapseWaitMs", s.relapse_wait, hint);
@@ -138,6 +139,11 @@ private:
         for (const auto& id : ids) array.add(id.text());
         object.add(key, array);
     }
+    void add(std::string_view key, const std::set<std::string>& names) {
+        json::Array array;
+        for (const auto& name : names) array.add(name);
+        object.add(key, array);
+    }
     void add(std::string_view key, const std::map<ServerId, Term>& terms) {
         json::Object by_id;
         for (const auto& [id, term] : terms) by_id.add(id.text(), term.value());
@@ -196,6 +202,10 @@ bool read(const json::View& in, std::vector<SeenOverride>& out) {
 }
 bool read(const json::View& in, std::vector<ServerId>& out) {
     for (const auto& id : in.elements()) out.emplace_back(id.string().value_or(""));
+    return true;
+}
+bool read(const json::View& in, std::set<std::string>& out) {
+    for (const auto& name : in.elements()) out.emplace(name.string().value_or(""));
     return true;
 }
 bool read(const json::View& in, std::map<ServerId, Term>& out) {

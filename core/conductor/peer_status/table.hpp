@@ -8,6 +8,7 @@
 #include <cstdint>
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -123,9 +124,10 @@ struct Status {
     ChainIdentity chain{};                  ///< of its node
     /// So long ago, or later, each of its gates that tests a client certificate has passed. Empty without one.
     std::optional<Duration> certificates_passed{};
-    std::optional<Duration> failing{};  ///< since the last of its failing gates began to fail
-    std::optional<Duration> unheard{};  ///< since its node last got a block by gossip, if it can tell
-    bool chain_proven{false};           ///< that node has had the log's head while it named `chain`
+    std::set<std::string> failing_gates{};  ///< an old head and a missing builder do not count
+    std::optional<Duration> failing{};      ///< since the last of those began to fail
+    std::optional<Duration> unheard{};      ///< since its node last got a block by gossip, if it can tell
+    bool chain_proven{false};               ///< that node has had the log's head while it named `chain`
     Term gossip_lost_in{};  ///< when it first gave up in a round of lost gossip; zero outside of one
     // The order of the turns (control/turns.hpp).
     std::map<ServerId, Term> turns{};  ///< the last turn of each member, as far as it knows

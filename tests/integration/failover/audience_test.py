@@ -1,5 +1,5 @@
 """The leader stores blocks that no other node gets: a failed signer, a silent split, and a missed hard fork."""
-# ctest: COST 190
+# ctest: COST 210
 import json
 import re
 import time
@@ -44,32 +44,42 @@ class Audience(HostsTest):
         leader.ctl(problem["fix"].rpartition("conductorctl ")[2])
         self.assert_one_growing_chain()
 
-    def lose_gossip_beside_a_common_gate(self, *losers):
-        """Cuts off the members with these places in `roles`, and returns that list."""
+    def fail_a_common_gate(self):
+        """Returns the members' roles. The gate of a member fails while its file `blown` exists."""
         hosts = self.make_hosts(CONTROL_BLOCK_TIMEOUT="0s")
-        fuse, config = hosts.folder / "blown", hosts.folder / "fuse.toml"
-        config.write_text('[[health]]\nname = "fuse"\nplugin = "io.conductord.exec"\n'
-                          f'options.command = ["/bin/sh", "-c", "test ! -e {fuse} || exit 2"]\n')
         for host in hosts.all:
+            config = host.folder / "fuse.toml"
+            config.write_text('[[health]]\nname = "fuse"\nplugin = "io.conductord.exec"\n'
+                              f'options.command = ["/bin/sh", "-c", "test ! -e {host.folder}/blown || exit 2"]\n')
             host.set(CONFIG=str(config))
         hosts.bootstrap().await_readiness()
-        fuse.touch()
+        for host in hosts.all:
+            (host.folder / "blown").touch()
         eventually(lambda: all(host.call("conductor_peerStatus").get("failingMs", 0) > 5000 for host in hosts.all[:3]))
-        roles = hosts.roles()
-        roles[0].sim("link", "cut")
-        for place in losers:
-            roles[place].sim("peerCount", 0)
-        return roles
+        return hosts.roles()
 
     def test_a_leader_without_peers_gives_way_although_another_gate_fails_everywhere(self):
-        leader, *standbys = self.lose_gossip_beside_a_common_gate(0)
+        leader, *standbys = self.fail_a_common_gate()
+        leader.sim("link", "cut")
+        leader.sim("peerCount", 0)
         until(lambda: any(host.call("conductor_leader") for host in standbys), 20)
         self.await_block_from(*standbys)
         self.assert_stays(lambda: not leader.call("conductor_leader"), 10)
         self.assert_one_growing_chain()
 
     def test_a_leader_stays_if_the_standbys_lose_their_peers_too(self):
-        leader, *_ = self.lose_gossip_beside_a_common_gate(0, 1, 2)
+        leader, *standbys = self.fail_a_common_gate()
+        leader.sim("link", "cut")
+        for host in (*standbys, leader):
+            host.sim("peerCount", 0)
+        self.assert_stays(lambda: leader.call("conductor_leader"), 12)
+
+    def test_a_leader_whose_common_gate_flaps_stays_beside_standbys_that_are_cut_off(self):
+        leader, *_ = self.fail_a_common_gate()
+        leader.sim("link", "silent")
+        (leader.folder / "blown").unlink()
+        eventually(lambda: "failingMs" not in leader.call("conductor_peerStatus"))
+        (leader.folder / "blown").touch()
         self.assert_stays(lambda: leader.call("conductor_leader"), 12)
 
     def test_the_peers_of_another_program_are_no_evidence(self):

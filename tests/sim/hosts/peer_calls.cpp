@@ -13,6 +13,7 @@ void give_status(Conductor& conductor, const Respond<peer_status::Status>& respo
             if (reports == Reports::last_release) {
                 status.turns.clear();
                 status.passed_on_in = {};
+                status.failing_gates.clear();
                 status.failing = status.unheard = std::nullopt;
             }
             respond(std::move(status));

@@ -165,6 +165,7 @@ TEST_CASE("the status tells when the last of the failing gates began to fail", "
     CHECK(fold.record(t0 + 2s, 0, bad(FaultClass::hard)).failed_at == t0 + 2s);
     CHECK(fold.record(t0 + 3s, 1, bad(FaultClass::hard)).failed_at == t0 + 2s);
     CHECK(fold.record(t0 + 4s, 0, good).failed_at == t0 + 1s);
+    CHECK(fold.health(t0 + 4s).failing == std::set<std::string>{"b"});
 }
 
 TEST_CASE("the health reported to other members follows from status and heads", "[control][health]") {

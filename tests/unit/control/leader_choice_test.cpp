@@ -75,6 +75,7 @@ TEST_CASE("a leader that nobody hears gives way to a member with an older failur
     leader.choice.block_produced(leader.now, 1);
     leader.now += 60s;
     auto& health = leader.situation.health = unhealthy_status(FaultClass::hard);
+    health.failing = {"peers"};
     health.failed_at = leader.now;
     leader.watch.node_worked(leader.now);
     leader.review();
@@ -83,6 +84,7 @@ TEST_CASE("a leader that nobody hears gives way to a member with an older failur
     rows = {standby(peer_b, peer_status::Continuation::ready)};
     rows[0].asked_at = leader.now;
     rows[0].status.health = peer_status::Health::unhealthy;
+    rows[0].status.failing_gates = {"disk"};
     rows[0].status.failing = 30s;
     rows[0].status.unheard = rows[0].status.gossip_missing = 6s;
     const auto gives_way = [&] {
@@ -95,6 +97,20 @@ TEST_CASE("a leader that nobody hears gives way to a member with an older failur
         rows[0].status.failing = 5s;
         CHECK_FALSE(gives_way());
     }
+    SECTION("unless that member fails the same gate") {
+        rows[0].status.failing_gates.insert("peers");
+        CHECK_FALSE(gives_way());
+    }
+    SECTION("or to one with fewer failures, which has heard nothing because it has led") {
+        health.failing.insert("disk");
+        rows[0].status.unheard = peer_status::long_ago;
+        CHECK(gives_way());
+    }
+    SECTION("or to one that is unhealthy only because its head is old") {
+        rows[0].status.failing_gates.clear();
+        rows[0].status.failing.reset();
+        CHECK(gives_way());
+    }
     SECTION("unless that member only waits for a heavy block") {
         rows[0].status.gossip_missing.reset();
         CHECK_FALSE(gives_way());
@@ -103,7 +119,8 @@ TEST_CASE("a leader that nobody hears gives way to a member with an older failur
         rows.push_back(rows[0]);
         rows[1].member.id = peer_c;
         rows[1].status.gossip_missing.reset();
-        rows[1].status.unheard = 1s;
+        rows[1].status.head = block(10);
+        rows[1].status.unheard = GENERATE(as<std::optional<Duration>>{}, 1s, std::nullopt);
         CHECK_FALSE(gives_way());
     }
     SECTION("unless it was heard after its own failure") {
