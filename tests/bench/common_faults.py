@@ -201,8 +201,8 @@ def planned_transfers(op_conductor: Path | None) -> list[Figure]:
 
 
 def failover(hosts: Hosts) -> float:
-    # One row has such observers on purpose.
-    eventually(lambda: all(problem["code"] == "observer_failing" for problem in json.loads(hosts[1].ctl("status -o json", None).stdout)["problems"]))
+    intended = ("observer_failing", "leader_flaps")  # one row has such observers, and each kills many leaders
+    eventually(lambda: all(problem["code"] in intended for problem in json.loads(hosts[1].ctl("status -o json", None).stdout)["problems"]))
     leader = hosts.leader()
     waited = first_block(hosts, lambda: None)  # so that each kill hits the same phase of a block
     took = first_block(hosts, leader.kill)
