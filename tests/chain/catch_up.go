@@ -1,6 +1,7 @@
 package main
 
 import (
+	"os"
 	"regexp"
 	"slices"
 	"strings"
@@ -12,6 +13,7 @@ import (
 const (
 	beyondTheLog = "beyond-log"
 	inLightMode  = "light"
+	firstSync    = "first-sync"
 
 	missedBlocks = 90 // the log keeps at least 64.
 )
@@ -32,8 +34,12 @@ func runCatchUp(s settings) bool {
 	setup.column = columnReadme
 	shortLog := setup
 	shortLog.snapshots, shortLog.noBatcher = true, true
-	return (s.onlyCase == inLightMode || onNewChain(s, shortLog, (*Cluster).returnFromBeyondTheLog) == "") &&
-		(s.onlyCase == beyondTheLog || onNewChain(s, setup.with(lightNodes), (*Cluster).returnInLightMode) == "")
+	passes := func(name string, setup Setup, play func(*Cluster)) bool {
+		return (s.onlyCase != "" && s.onlyCase != name) || onNewChain(s, setup, play) == ""
+	}
+	return passes(beyondTheLog, shortLog, (*Cluster).returnFromBeyondTheLog) &&
+		passes(inLightMode, setup.with(lightNodes), (*Cluster).returnInLightMode) &&
+		(s.engine != opReth || passes(firstSync, shortLog, (*Cluster).returnEmpty))
 }
 
 func (c *Cluster) returnFromBeyondTheLog() {
@@ -53,8 +59,37 @@ func (c *Cluster) returnInLightMode() {
 		return status.Safe.Number > away.height()
 	})
 	c.revive(away)
+	c.awaitAdviceToWait()
+	c.givePeers(away)
+}
+
+// Without peers op-reth stays in the stage in which it downloads the headers, and shows no progress.
+func (c *Cluster) returnEmpty() {
+	away := c.loseStandby()
+	if err := os.RemoveAll(c.testbed.path("engine-" + away.id)); err != nil {
+		fail("%v", err)
+	}
+	away.peerless, away.nodeFlags = true, []string{"--syncmode=execution-layer"}
+	c.revive(away)
+	c.awaitAdviceToWait()
+
+	standbys := c.standbys()
+	other := standbys[1-slices.Index(standbys, away)]
+	report("SIGKILL: every process of %s", other.id)
+	lostHost.strike(other)
+	if c.testbed.within(30*time.Second, func() bool { return strings.Contains(c.harmlessStatus(), "CRITICAL") }) {
+		fail("status is critical, although the leader publishes its blocks: %s", c.harmlessStatus())
+	}
+	c.revive(other)
+	c.givePeers(away)
+}
+
+func (c *Cluster) awaitAdviceToWait() {
 	c.testbed.await("the advice to wait", timeLimit, func() bool { return strings.Contains(c.harmlessStatus(), "wait until") })
 	report("  status: %s", warnings.FindString(c.harmlessStatus()))
+}
+
+func (c *Cluster) givePeers(away *Host) {
 	away.peerless = false
 	away.restartEngine()
 	c.connect()

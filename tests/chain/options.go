@@ -87,7 +87,7 @@ func (s *settings) selectPart(only string) {
 	part, name, named := strings.Cut(only, ":")
 	parts := []string{partRestarts, partOverrides, partOutages, partSurvivor, partFounder, partKona, partAdoption, partTakeover, partTransactions, partCatchUp, partSlowCommits, partAudience, partBase, partReorganisations}
 	cases := map[string][]string{partBase: comparedOnBase, partReorganisations: reorganisationNames(), partTransactions: {withoutGossip, withFewSlots},
-		partSurvivor: {withForce}, partCatchUp: {beyondTheLog, inLightMode}, partAudience: audienceCases}
+		partSurvivor: {withForce}, partCatchUp: {beyondTheLog, inLightMode, firstSync}, partAudience: audienceCases}
 	if part != "" && !slices.Contains(parts, part) || named && !slices.Contains(cases[part], name) {
 		quit(exitUsage, "--only wants %s, %s:CONDUCTOR with %s, %s:CASE with one of %s, or %s:NAME with one of %s", strings.Join(parts, ", "),
 			partBase, strings.Join(cases[partBase], " or "), partAudience, strings.Join(audienceCases, ", "),
