@@ -83,7 +83,9 @@ private:
         // Raft prefers one of two equal standbys. Which of them a background reaches is luck.
         if (world_.one_in(2)) std::swap(hosts_[1], hosts_[2]);
         world_.actors.sleep(begins_ - now());
-        if (std::ranges::contains(script_.backgrounds, Backdrop::Kind::common_gate, &Backdrop::kind))
+        // The members compare their failing gates by name, and those gates have nothing to do with the signer.
+        if (std::ranges::contains(script_.backgrounds, Backdrop::Kind::common_gate, &Backdrop::kind) ||
+            std::ranges::any_of(script_.conditions, fails_a_gate))
             for (auto* host : hosts_) {
                 host->has_signer_gate = true;
                 host->conductor->reload_checks();
