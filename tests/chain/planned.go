@@ -48,10 +48,10 @@ func (c *Cluster) exchange(h *Host, kind string) {
 
 // lead transfers leadership to a host, unless it leads already.
 func (c *Cluster) lead(to *Host) {
-	// An op-conductor whose peers have restarted loses its first election on its stale connections.
-	if from := c.leaderOtherThan(nil); from != to && to.kind == opConductor {
-		_, _ = try[any](timeLimit, from.conductorURL(), "conductor_transferLeaderToServer", to.id, to.raftAddress())
-		c.testbed.within(time.Second, to.leads)
+	// An op-conductor whose peers have restarted loses elections on its stale connections.
+	for tries := 0; tries < 4 && to.kind == opConductor && c.leaderOtherThan(nil) != to; tries++ {
+		_, _ = try[any](timeLimit, c.leaderOtherThan(nil).conductorURL(), "conductor_transferLeaderToServer", to.id, to.raftAddress())
+		c.testbed.within(2*time.Second, to.leads)
 	}
 	if from := c.leaderOtherThan(nil); from != to {
 		from.callConductor("transferLeaderToServer", to.id, to.raftAddress())
