@@ -69,7 +69,7 @@ TEST_CASE("a member that has fallen silent may have an expired certificate too",
     CHECK(leader.choice.verdict().successors.empty() == standby.has_certificate_gate);
 }
 
-TEST_CASE("a leader that nobody hears gives way to a member with an older failure",
+TEST_CASE("a leader that no node hears gives way to a member with an older failure",
           "[control][leader_choice]") {
     LeaderFixture leader;
     leader.choice.block_produced(leader.now, 1);
