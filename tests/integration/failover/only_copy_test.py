@@ -1,5 +1,6 @@
 """The leader's engine goes away between a block's commit and its import (docs/design/control-loop.md#the-only-copy-of-a-block)."""
-# ctest: COST 60
+# ctest: COST 80
+import threading
 import unittest
 
 from rig.hosts import HostsTest, eventually
@@ -41,6 +42,18 @@ class OnlyCopy(HostsTest):
         numbers = [block["number"] for block in self.hosts.ledger.blocks()]
         self.assertEqual(numbers, list(range(numbers[0], numbers[-1] + 1)))
         self.assert_one_chain()
+
+    def test_a_drain_waits_for_the_only_copy(self):
+        leader, others = self.lose_engine(imports_first=True)
+        eventually(lambda: "event=block_spared" in leader.log())
+        engine_returns = threading.Timer(1.5, leader.sim, ("program", "el", "running"))
+        engine_returns.start()
+        drained = leader.ctl("drain")
+        engine_returns.join()
+        self.await_block_from(*others)
+        numbers = [block["number"] for block in self.hosts.ledger.blocks()]
+        self.assertEqual(numbers, list(range(numbers[0], numbers[-1] + 1)))
+        self.assert_prints(drained, "no other node had its newest block")
 
     def test_an_engine_that_stays_dead_is_given_up_before_the_block_timeout(self):
         leader, others = self.lose_engine(imports_first=True, HEALTHCHECK_UNSAFE_INTERVAL="600")

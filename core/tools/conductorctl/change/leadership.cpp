@@ -212,8 +212,21 @@ bool keeps_chain_stopped(const Cluster& cluster, const Member& member) {
            active_sequencers(cluster).empty();
 }
 
+// A transfer would leave that block unpublished. The leader ends its own wait after 8 s.
+void await_only_copy(Change& change) {
+    const auto spares = [&] {
+        const auto* leader = change.cluster().leader();
+        return leader != nullptr && leader->report->spares_only_copy;
+    };
+    if (change.forced() || !spares()) return;
+    change.note("The command has waited for the engine of " + change.leader() +
+                ", because no other node had its newest block.");
+    change.settle([&] { return !spares(); }, std::chrono::seconds{10});
+}
+
 void plan_draining(Change& change) {
     const auto id = change.session.chosen_id();
+    await_only_copy(change);
     settle_logs(change, id);
     const auto leader = change.leader();
     const auto report = change.report(id);
@@ -417,6 +430,7 @@ std::string plan_transfer(Change& change, std::string target) {
 
 int transfer(const Context& context) {
     return Change{context}.run([](Change& change) {
+        await_only_copy(change);
         const auto target = plan_transfer(change, change.context.value("--to"));
         if (change.session.member(target).takes_calls()) note_higher_priority(change, target);
         change.goal(target + " leads.");
