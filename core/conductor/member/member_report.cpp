@@ -205,6 +205,9 @@ report::Report Member::full_report(const report::Facts& facts) const {
     out.awaits_certificate = policy.awaits_certificate();
     node().add_details(now(), out);
     if (out.node_blocker.text.empty()) out.node_blocker.text = situation.node_misconfigured;
+    // Such a node has the newest block and passes its gates, so nothing else shows that it cannot be started.
+    const bool looks_fit = (situation.health.healthy || situation.health.only_stale) && !situation.sequencing();
+    if (out.node_blocker.text.empty() && looks_fit) out.node_blocker.text = node().lasting_refusal(now());
     out.stop_failed = situation.sequencer.resists_stop();
     out.publishes_unstored = publishes_unstored();
     out.stranded = stranded();

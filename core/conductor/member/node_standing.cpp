@@ -98,9 +98,22 @@ void NodeStanding::judge(bool on_chain, const std::optional<control::Head>& agai
     against_ = against;
 }
 
+void NodeStanding::evidence_refused(Instant now, std::string why) {
+    const auto since = refusal_ ? refusal_->since : now;
+    evidence_failed();
+    refusal_ = Refusal{since, std::move(why)};
+}
+
+std::string NodeStanding::lasting_refusal(Instant now) const {
+    constexpr Duration ordinary_start = std::chrono::seconds{10};
+    const bool lasts = answers_ && refusal_ && now >= refusal_->since + ordinary_start;
+    return lasts ? refusal_->why + "; read the node's log, and restart the node if it makes no progress" : "";
+}
+
 void NodeStanding::evidence_read(Instant now, const control::Head& newest, const Evidence& evidence,
                                  const control::StoredChain& chain) {
     testifies_ = true;
+    refusal_.reset();
     // In a longer pause the node may have crashed, and then derived some of its lost blocks again.
     if (now - std::exchange(evidence_at_, now) > control::quiet_span) last_settled_.reset();
     if (node_ != newest) return;

@@ -47,7 +47,12 @@ public:
     void evidence_failed(std::string obstacle = {}) {
         testifies_ = false;
         obstacle_ = std::move(obstacle);
+        refusal_.reset();
     }
+    /// As evidence_failed(), if the node has answered, but is not ready.
+    void evidence_refused(Instant now, std::string why);
+    /// As report::NodeBlocker::text, once that has lasted longer than an ordinary start.
+    [[nodiscard]] std::string lasting_refusal(Instant now) const;
     /// Call it after evidence_read(). While it returns a block, ask the node for its block of that number and
     /// call compared().
     [[nodiscard]] std::optional<control::Head> next_to_compare(const control::StoredChain& chain);
@@ -124,6 +129,11 @@ private:
     std::optional<Heights> last_settled_;  ///< at the last evidence with a settled block
     bool testifies_{true};                 ///< the last query for evidence has not failed
     std::string obstacle_;                 ///< of the last query that has failed
+    struct Refusal {
+        Instant since;
+        std::string why;
+    };
+    std::optional<Refusal> refusal_;  ///< of each query since then
     std::optional<Departure> departure_;
     std::optional<Rivals> rivals_;
     std::optional<Instant> fit_offered_at_;  ///< a block that fits the log, since the last one was stored

@@ -128,8 +128,13 @@ void NodeWatch::ask_for_evidence(const control::Link& newest) {
         if (evidence) seen_at_ = began;
         read_genesis();
         if (evidence && current) standing_.evidence_read(deps_.clock.now(), newest.block, *evidence, chain);
-        const bool stuck = !evidence && evidence.error().kind == control::FailureKind::bad_config;
-        if (!evidence) standing_.evidence_failed(stuck ? evidence.error().text : "");
+        if (!evidence) {
+            const auto& failed = evidence.error();
+            if (failed.kind == control::FailureKind::remote_error)
+                standing_.evidence_refused(deps_.clock.now(), failed.text);
+            else
+                standing_.evidence_failed(failed.kind == control::FailureKind::bad_config ? failed.text : "");
+        }
         if (const auto own = standing_.node_head(); own != before) deps_.loop.node_seen({own->number});
         find_first_left();
     });

@@ -96,6 +96,17 @@ class ShortEngines(HostsTest):
         self.await_block_from(other)
         self.assertNotIn("admin_startSequencer", unstarted.sim("status")["cl_calls"])
 
+    def test_standbys_without_a_safe_head_are_no_reserve(self):
+        leader, *standbys = self.hosts.roles()
+        for host in standbys:
+            host.sim("unstarted", True)
+        self.assertIn("has no safe head", self.problem(leader, "node_stuck")["text"])
+        eventually(lambda: "has no safe head" in leader.ctl(f"transfer --to {standbys[1].id} --dry-run", None).stderr)
+        self.assertEqual(standbys[0].call("conductor_peerStatus")["continues"], "behind")
+        for host in standbys:
+            host.sim("unstarted", False)
+        eventually(lambda: leader.ctl("status", None).returncode == 0)
+
     def test_an_idle_engine_of_another_kind_gets_no_remedy_of_op_geth(self):
         standby = next(host for host in self.hosts.all if host is not self.hosts.leader())
         standby.sim("fault", "el", {"method": "web3_clientVersion", "kind": "error", "code": -32601, "text": "Method not found"})
