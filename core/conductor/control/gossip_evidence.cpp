@@ -38,6 +38,8 @@ bool is_second_hand(const peer_status::Status& status, BlockNumber stored, const
 void GossipEvidence::peers_seen(Instant asked_at, const GossipPeers& peers) {
     const auto before = std::exchange(links_, {});
     timeout_ = peers.timeout.value_or(Duration::zero());
+    listed_at_ = peers.timeout ? std::optional{asked_at} : std::nullopt;
+    has_peers_ = !peers.connected.empty();
     if (!peers.timeout) return;
     for (const auto& id : peers.connected) {
         const bool lasts =
@@ -53,6 +55,10 @@ void GossipEvidence::block_stored(std::uint64_t timestamp_s, std::chrono::nanose
 
 std::optional<Duration> GossipEvidence::look_period() const {
     return timeout_ == Duration::zero() ? std::nullopt : std::optional{GossipTimes{timeout_}.look};
+}
+
+peer_status::Tristate GossipEvidence::has_peers(std::optional<Instant> since) const {
+    return listed_at_ > since ? peer_status::tristate(has_peers_) : peer_status::Tristate::unknown;
 }
 
 void GossipEvidence::add_to(peer_status::View& peers) const {

@@ -40,6 +40,8 @@ public:
 
     /// The longest pause before the next peers_seen(). Empty if the driver reports no timeout.
     [[nodiscard]] std::optional<Duration> look_period() const;
+    /// Unknown unless the node has listed its peers after `since`.
+    [[nodiscard]] peer_status::Tristate has_peers(std::optional<Instant> since) const;
     /// Sets View::link_proof, and the link of each row.
     void add_to(peer_status::View& peers) const;
 
@@ -50,6 +52,8 @@ public:
 
 private:
     Duration timeout_{};
+    std::optional<Instant> listed_at_;
+    bool has_peers_{false};
     std::map<std::string, peer_status::NodeLink> links_;  ///< by peer id
 };
 

@@ -247,12 +247,15 @@ bool has_heard_since(const PeerEntry& row, Instant time) {
     return row.asked_at && *row.asked_at - *status.unheard > time + time_to_hear;
 }
 
-// Both are unhealthy, so their ranks are equal. But no node hears this leader, and it fails a gate that the
-// member passes, as when it has lost its peers or its signer. Leadership moves only to fewer failures, to an
-// older one, or away from a deaf node, so it makes no circle.
+// Both are unhealthy, so their ranks are equal. But this leader's node has no peers. Or no node hears it, and
+// it fails a gate that the member passes, as when it has lost its signer. Leadership moves only to a node with
+// peers, and then to fewer failures, to an older one, or away from a deaf node. So it makes no circle.
 bool relieves_mute_leader(const LeaderFacts& facts, const Candidate& member) {
     const auto& status = member.row->status;
-    if (facts.own.passes || !facts.gate_failed_at || !status.gossip_missing || !status.unheard) return false;
+    if (facts.own.passes || !facts.gate_failed_at || status.has_peers == Tristate::no) return false;
+    // No successor can reach fewer users. This also undoes a transfer to a member that was cut off unnoticed.
+    if (facts.peers.own_node_has_peers == Tristate::no && status.has_peers == Tristate::yes) return true;
+    if (!status.gossip_missing || !status.unheard) return false;
     if (std::ranges::includes(status.failing_gates, facts.failing_gates)) return false;
     const auto failed_at = *facts.gate_failed_at;
     const auto hears_leader = [&](const PeerEntry& row) {

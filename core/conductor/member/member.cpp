@@ -254,7 +254,13 @@ void Member::vote_requested(const consensus::Sender& candidate) {
 peer_status::View Member::peers() const {
     auto view = table_.view(now());
     gossip_.add_to(view);
+    view.own_node_has_peers = node_has_peers();
     return view;
+}
+
+// A failure may be the loss of the peers, so an older list says nothing.
+peer_status::Tristate Member::node_has_peers() const {
+    return gossip_.has_peers(loop_.policy().situation().health.failed_at);
 }
 
 void Member::peers_polled() {

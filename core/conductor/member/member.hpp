@@ -175,6 +175,7 @@ private:
     // member_questions.cpp
     void watch_traits();
     void watch_chain();
+    [[nodiscard]] peer_status::Tristate node_has_peers() const;
     void watch_conductor_flag();
     void node_uses_conductor(bool uses);
 

@@ -157,6 +157,7 @@ report::Facts Member::current_facts() const {
     out.failing_gates = situation.health.failing;
     if (const auto failed_at = situation.health.failed_at) out.failing = now() - *failed_at;
     out.unheard = watch_.hearing().unheard(now());
+    out.has_peers = node_has_peers();
     out.unproven_gate = loop_.has_unproven_gate();
     if (situation.sequencer.active() == control::Active::no || situation.sequencing())
         out.active = situation.sequencer.active();

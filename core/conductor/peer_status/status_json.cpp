@@ -73,6 +73,7 @@ void all_fields(auto& s, auto&& f) {
     f("failingGates", s.failing_gates, hint);
     f("failingMs", s.failing, hint);
     f("unheardMs", s.unheard, hint);
+    f("hasPeers", s.has_peers, hint);
     f("relapseWaitMs", s.relapse_wait, hint);
     f("rpcAddress", s.rpc_address, if_set);
     f("genesis", s.genesis, if_set);

@@ -127,6 +127,7 @@ struct Status {
     std::set<std::string> failing_gates{};  ///< an old head and a missing builder do not count
     std::optional<Duration> failing{};      ///< since the last of those began to fail
     std::optional<Duration> unheard{};      ///< since its node last got a block by gossip, if it can tell
+    Tristate has_peers{Tristate::unknown};  ///< its node, in the gossip network, after the newest failure
     bool chain_proven{false};               ///< that node has had the log's head while it named `chain`
     Term gossip_lost_in{};  ///< when it first gave up in a round of lost gossip; zero outside of one
     // The order of the turns (control/turns.hpp).
@@ -184,6 +185,7 @@ struct PeerEntry {
 struct View {
     std::vector<PeerEntry> rows;
     Duration link_proof{};  ///< a NodeLink of this length has carried packets; the member sets it
+    Tristate own_node_has_peers{Tristate::unknown};  ///< as Status::has_peers; the member sets it
 
     /// Every member has been polled at least once since this process started.
     [[nodiscard]] bool first_poll_ended() const;

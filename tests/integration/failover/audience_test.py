@@ -1,5 +1,5 @@
 """The leader stores blocks that no other node gets: a failed signer, a silent split, and a missed hard fork."""
-# ctest: COST 210
+# ctest: COST 280
 import json
 import re
 import time
@@ -44,9 +44,15 @@ class Audience(HostsTest):
         leader.ctl(problem["fix"].rpartition("conductorctl ")[2])
         self.assert_one_growing_chain()
 
-    def fail_a_common_gate(self):
+    def set_peer_count(self, hosts, count):
+        """Returns when the gate of each of those members has noticed."""
+        for host in hosts:
+            host.sim("peerCount", count)
+        eventually(lambda: all("op-node-peers" in host.call("conductor_peerStatus").get("failingGates", []) for host in hosts))
+
+    def fail_a_common_gate(self, **settings):
         """Returns the members' roles. The gate of a member fails while its file `blown` exists."""
-        hosts = self.make_hosts(CONTROL_BLOCK_TIMEOUT="0s")
+        hosts = self.make_hosts(CONTROL_BLOCK_TIMEOUT="0s", **settings)
         for host in hosts.all:
             config = host.folder / "fuse.toml"
             config.write_text('[[health]]\nname = "fuse"\nplugin = "io.conductord.exec"\n'
@@ -70,9 +76,32 @@ class Audience(HostsTest):
     def test_a_leader_stays_if_the_standbys_lose_their_peers_too(self):
         leader, *standbys = self.fail_a_common_gate()
         leader.sim("link", "cut")
-        for host in (*standbys, leader):
-            host.sim("peerCount", 0)
+        self.set_peer_count(standbys, 0)
+        leader.sim("peerCount", 0)
         self.assert_stays(lambda: leader.call("conductor_leader"), 12)
+
+    def test_a_leader_without_peers_gives_way_although_all_have_too_few(self):
+        leader, *standbys = self.make_hosts(CONTROL_BLOCK_TIMEOUT="0s", HEALTHCHECK_MIN_PEER_COUNT="2").bootstrap().roles()
+        self.set_peer_count(standbys, 1)
+        self.set_peer_count([leader], 1)
+        self.assert_stays(lambda: leader.call("conductor_leader"), 6)
+        leader.sim("link", "cut")
+        leader.sim("peerCount", 0)
+        until(lambda: any(host.call("conductor_leader") for host in standbys), 15)
+        self.await_block_from(*standbys)
+        self.assert_stays(lambda: not leader.call("conductor_leader"), 10)
+
+    def test_leadership_returns_from_a_standby_that_was_cut_off_unnoticed(self):
+        leader, standby, drained = self.fail_a_common_gate(HEALTHCHECK_MIN_PEER_COUNT="2")
+        drained.ctl("drain")
+        leader.sim("link", "silent")
+        leader.sim("peerCount", 1)
+        until(lambda: standby.call("conductor_leader"), 20)
+        self.await_block_from(standby)
+        standby.sim("peerCount", 0)
+        until(lambda: leader.call("conductor_leader"), 20)
+        self.assert_stays(lambda: leader.call("conductor_leader"), 10)
+        self.assert_one_growing_chain()
 
     def test_a_leader_whose_common_gate_flaps_stays_beside_standbys_that_are_cut_off(self):
         leader, *_ = self.fail_a_common_gate()

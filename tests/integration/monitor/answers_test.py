@@ -18,7 +18,7 @@ VARYING = {"version", "unixMs", "term", "address", "servers", "membershipVersion
            "storedHead", "contains", "watchedMs", "settings", "events", "contacts", "successors", "overrideSinceMs", "blockTimeMs",
            "headAgeMs", "storedHeadAgeMs", "nodeSeenMs", "freeBytes", "configuredPeers", "genesis", "nodeChain", "chain", "clocksBehindMs",
            "peersLackedGossipMs"}
-ADDED = {"unheardMs", "failingGates", "failingMs"}  # since that release
+ADDED = {"unheardMs", "failingGates", "failingMs", "hasPeers"}  # since that release
 
 
 def answers(host):

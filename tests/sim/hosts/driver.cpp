@@ -183,6 +183,7 @@ void Driver::read_chain(ChainDone done) {
         if (node_.lists_peers) answer.gossip.timeout = keepalive_time;
         for (const auto& other : world.hosts)
             if (node_.lists(other)) answer.gossip.connected.push_back(peer_id(other));
+        if (node_.gossips && !node_.is_split_off()) answer.gossip.connected.emplace_back("16Uiu2-verifier");
         done(answer);
     });
 }

@@ -247,6 +247,8 @@ plant(slow_successor_counts_as_dead conductor/control/node_liveness.cpp
   [[ fails_single_calls = ]] [[ fails_single_calls = PLANTED || ]])
 plant(mute_leader_stays_beside_a_failing_gate conductor/control/succession.cpp
   [[    if (facts.own.passes || !facts.gate_failed_at]] [[    if (PLANTED || facts.own.passes || !facts.gate_failed_at]])
+plant(leader_without_peers_stays conductor/control/succession.cpp
+  [[    if (facts.peers.own_node_has_peers ==]] [[    if (!PLANTED && facts.peers.own_node_has_peers ==]])
 plant(quick_stop_drops_the_only_copy conductor/control/only_copy.cpp
   [[    if (!facts.waits_since || ]] [[    if (PLANTED || !facts.waits_since || ]])
 

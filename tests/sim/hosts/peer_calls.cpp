@@ -15,6 +15,7 @@ void give_status(Conductor& conductor, const Respond<peer_status::Status>& respo
                 status.passed_on_in = {};
                 status.failing_gates.clear();
                 status.failing = status.unheard = std::nullopt;
+                status.has_peers = peer_status::Tristate::unknown;
             }
             respond(std::move(status));
         });

@@ -85,6 +85,7 @@ namespace conductor::sim::hosts {
         {"paused_target_gives_way_at_once", "twins"},
         {"slow_successor_counts_as_dead", "twins"},
         {"mute_leader_stays_beside_a_failing_gate", "twins"},
+        {"leader_without_peers_stays", "twins"},
         {"quick_stop_drops_the_only_copy", "twins"},
         {"chat_ignores_severity", "chat"},
         {"chat_ignores_causes", "chat"},
@@ -115,6 +116,8 @@ struct Hunt {
     if (fault == "quick_stop_drops_the_only_copy") return {.first = 2'713'900, .seeds = 20'000};
     // The same: one standby is down, the other fails a gate, and the leader loses its peers or its signer.
     if (fault == "mute_leader_stays_beside_a_failing_gate") return {.first = 13'000, .seeds = 20'000};
+    // The same, beside a standby that is too slow to show that it has heard a block.
+    if (fault == "leader_without_peers_stays") return {.first = 300, .seeds = 20'000};
     // It needs a rare pair of events, and no standing condition.
     return {.plain = fault == "pace_keeps_a_killed_node"};
 }

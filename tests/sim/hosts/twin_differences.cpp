@@ -103,12 +103,11 @@ std::string listed_difference(Script script, const Figures& own, const Figures& 
     const bool is_mute_beside_gate =
         (has(script, common_gate) || std::ranges::any_of(script.conditions, fails_a_gate)) &&
         (has(script, no_peers) || has(script, peers_lost) || has(script, signer_down));
-    // The standby must be ready, and report that it has heard a block within 2 s.
-    if (is_mute_beside_gate &&
-        (slowest_call(script) > 1s || std::ranges::any_of(script.conditions, answers_as_last_release)))
-        return "listed: lost peers without evidence";
-    if (is_mute_beside_gate && has(script, builds_nothing) && own.gap < twin.gap + wasted_turn)
-        return "listed: lost peers without evidence";
+    // The standby must report its peers. For a dead signer it must have heard a block within 2 s.
+    const bool lacks_evidence = std::ranges::any_of(script.conditions, answers_as_last_release) ||
+                                (has(script, signer_down) && slowest_call(script) > 1s);
+    if (is_mute_beside_gate && fails_gate_on_standby(script) && lacks_evidence)
+        return "listed: a mute leader without evidence";
 
     // op-conductor mostly sits such a stall out. A failover can then meet any port that keeps a node from
     // starting.
@@ -172,6 +171,7 @@ unsigned counted_with(const std::string& kind) {
         {"listed: a false suspicion", 5},
         {"listed: a fault during a block", 28},
         {"listed: a frozen node is elected", 1},
+        {"listed: a mute leader without evidence", 1},
         {"listed: a short stall", 25},
         {"listed: a slow or failing port", 182},
         {"listed: a standby without L1", 26},
@@ -180,7 +180,6 @@ unsigned counted_with(const std::string& kind) {
         {"listed: kona-node cannot be stopped", 34},
         {"listed: lost peers beside a failing gate", 9},
         {"listed: lost peers beside a very slow port", 135},
-        {"listed: lost peers without evidence", 6},
         {"listed: no node can be started", 20},
         {"listed: the rate limit", 6},
     };

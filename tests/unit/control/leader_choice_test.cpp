@@ -101,6 +101,18 @@ TEST_CASE("a leader that no node hears gives way to a member with an older failu
         rows[0].status.failing_gates.insert("peers");
         CHECK_FALSE(gives_way());
     }
+    SECTION("unless that member's node has no peers") {
+        rows[0].status.has_peers = peer_status::Tristate::no;
+        CHECK_FALSE(gives_way());
+    }
+    SECTION("or to any member whose node has peers, if its own has none") {
+        using enum peer_status::Tristate;
+        rows[0].status.failing_gates = health.failing;
+        rows[0].status.unheard = rows[0].status.gossip_missing = std::nullopt;
+        const auto own = leader.situation.peers.own_node_has_peers = GENERATE(unknown, no, yes);
+        const auto other = rows[0].status.has_peers = GENERATE(unknown, no, yes);
+        CHECK(gives_way() == (own == no && other == yes));
+    }
     SECTION("or to one with fewer failures, which has heard nothing because it has led") {
         health.failing.insert("disk");
         rows[0].status.unheard = peer_status::long_ago;
