@@ -253,7 +253,8 @@ bool has_heard_since(const PeerEntry& row, Instant time) {
 bool relieves_mute_leader(const LeaderFacts& facts, const Candidate& member) {
     const auto& status = member.row->status;
     if (facts.own.passes || !facts.gate_failed_at || status.has_peers == Tristate::no) return false;
-    // No successor can reach fewer users. This also undoes a transfer to a member that was cut off unnoticed.
+    // No successor can reach fewer users now. This also undoes a transfer to a member that was cut off
+    // unnoticed.
     if (facts.peers.own_node_has_peers == Tristate::no && status.has_peers == Tristate::yes) return true;
     if (!status.gossip_missing || !status.unheard) return false;
     if (std::ranges::includes(status.failing_gates, facts.failing_gates)) return false;
@@ -262,11 +263,19 @@ bool relieves_mute_leader(const LeaderFacts& facts, const Candidate& member) {
         return has_heard_since(row, std::max(failed_at, facts.elected_at));
     };
     if (std::ranges::any_of(facts.peers.rows, hears_leader)) return false;
-    // If this failure is known to leave gossip alone, the standbys are probably the ones that are cut off.
-    if (facts.heard_at > failed_at + time_to_hear && has_heard_since(*member.row, failed_at)) return false;
+    // If this failure has left both nodes hearing, and they are apart now, the member is probably cut off.
+    const bool both_heard =
+        facts.heard_at > failed_at + time_to_hear && has_heard_since(*member.row, failed_at);
+    if (both_heard && !member.row->node_link) return false;
     // A further failure of that member may be the loss of its peers, unless it has heard a block since.
     return std::ranges::includes(facts.failing_gates, status.failing_gates) ||
            status.failing > *status.unheard + time_to_hear;
+}
+
+// Its priority would otherwise take leadership back from the member that has just relieved it.
+bool may_be_mute(const LeaderFacts& facts, const peer_status::Status& member) {
+    return member.has_peers == Tristate::no ||
+           !std::ranges::includes(facts.failing_gates, member.failing_gates);
 }
 
 // This leader may be the only one that can produce, so it gives way only to a member that is ready and better.
@@ -285,8 +294,9 @@ bool outranks(const LeaderFacts& facts, const Candidate& member) {
     const bool works = facts.own.continuation == Continuation::ready || facts.has_produced;
     if (works && !facts.own.passes && awaits_report(facts, member)) return false;
     if (rank.continuation == Continuation::unknown) return facts.tries_unknown;
-    return rank.continuation == Continuation::ready &&
-           (rank > facts.own || relieves_mute_leader(facts, member));
+    const bool both_fail = facts.own.continuation == Continuation::ready && !facts.own.passes && !rank.passes;
+    const bool is_better = rank > facts.own && !(both_fail && may_be_mute(facts, member.row->status));
+    return rank.continuation == Continuation::ready && (is_better || relieves_mute_leader(facts, member));
 }
 
 // The criteria have the order of Candidate::order().
@@ -415,7 +425,10 @@ Verdict Succession::while_producing(Instant now, const LeaderFacts& facts) {
         const bool unproven = better && awaits_certificate(facts, *member.row);
         verdict.awaits_certificate = verdict.awaits_certificate || unproven;
         const bool takes_over = better && !unproven && is_due(member);
-        return takes_over ? std::optional{member.order()} : std::nullopt;
+        // Any further failure may be that of the member's signer.
+        const std::tuple key{member.rank.continuation, member.rank.passes,
+                             SIZE_MAX - member.row->status.failing_gates.size(), member.order()};
+        return takes_over ? std::optional{key} : std::nullopt;
     });
     if (!verdict.successors.empty()) verdict.motive = urgent ? Motive::outranked : Motive::planned;
     return verdict;

@@ -258,9 +258,11 @@ peer_status::View Member::peers() const {
     return view;
 }
 
-// A failure may be the loss of the peers, so an older list says nothing.
+// A gate that fails or passes anew may count the peers, so an older list says nothing.
 peer_status::Tristate Member::node_has_peers() const {
-    return gossip_.has_peers(loop_.policy().situation().health.failed_at);
+    const auto& health = loop_.policy().situation().health;
+    return health.failing == failing_at_listing_ ? gossip_.has_peers(health.failed_at)
+                                                 : peer_status::Tristate::unknown;
 }
 
 void Member::peers_polled() {

@@ -244,7 +244,8 @@ private:
     std::atomic<bool> posts_refusal_{false};
     std::optional<control::NodeTraits> traits_;
     control::GossipEvidence gossip_;
-    std::string peer_id_;  ///< of its node
+    std::set<std::string> failing_at_listing_;  ///< the gates that failed when the node last listed its peers
+    std::string peer_id_;                       ///< of its node
     std::vector<std::string> cannot_dial_;
     std::set<ServerId> fast_failover_peers_;
     std::set<ServerId> guarding_peers_;                       ///< they have reported `guards_commits`

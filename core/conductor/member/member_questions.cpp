@@ -40,6 +40,7 @@ void Member::watch_chain() {
         if (answer.chain) {
             peer_id_ = answer.gossip.own_id;
             gossip_.peers_seen(asked_at, answer.gossip);
+            failing_at_listing_ = loop_.policy().situation().health.failing;
         }
         const auto pause = std::min(chain_period, gossip_.look_period().value_or(chain_period));
         if (!answer.never_told) after(pause, [this] { watch_chain(); });

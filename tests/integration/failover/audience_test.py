@@ -1,5 +1,5 @@
 """The leader stores blocks that no other node gets: a failed signer, a silent split, and a missed hard fork."""
-# ctest: COST 280
+# ctest: COST 350
 import json
 import re
 import time
@@ -50,17 +50,21 @@ class Audience(HostsTest):
             host.sim("peerCount", count)
         eventually(lambda: all("op-node-peers" in host.call("conductor_peerStatus").get("failingGates", []) for host in hosts))
 
-    def fail_a_common_gate(self, **settings):
-        """Returns the members' roles. The gate of a member fails while its file `blown` exists."""
+    def fail_a_common_gate(self, prefer_first=False, **settings):
+        """Returns the members' roles. The gates `fuse` and `signer` of a member fail while it has the files `blown` and `unsigned`."""
         hosts = self.make_hosts(CONTROL_BLOCK_TIMEOUT="0s", **settings)
         for host in hosts.all:
             config = host.folder / "fuse.toml"
-            config.write_text('[[health]]\nname = "fuse"\nplugin = "io.conductord.exec"\n'
-                              f'options.command = ["/bin/sh", "-c", "test ! -e {host.folder}/blown || exit 2"]\n')
-            host.set(CONFIG=str(config))
+            config.write_text("".join(f'[[health]]\nname = "{gate}"\nplugin = "io.conductord.exec"\n'
+                                      f'options.command = ["/bin/sh", "-c", "test ! -e {host.folder}/{file} || exit 2"]\n'
+                                      for gate, file in (("fuse", "blown"), ("signer", "unsigned"))))
+            host.set(CONFIG=str(config), PRIORITY=str(int(prefer_first and host is hosts[1])))
         hosts.bootstrap().await_readiness()
-        for host in hosts.all:
+        leader, *standbys = hosts.roles()
+        for host in standbys:
             (host.folder / "blown").touch()
+        eventually(lambda: all(host.call("conductor_peerStatus").get("failingMs", 0) > 2000 for host in standbys))
+        (leader.folder / "blown").touch()
         eventually(lambda: all(host.call("conductor_peerStatus").get("failingMs", 0) > 5000 for host in hosts.all[:3]))
         return hosts.roles()
 
@@ -102,6 +106,27 @@ class Audience(HostsTest):
         until(lambda: leader.call("conductor_leader"), 20)
         self.assert_stays(lambda: leader.call("conductor_leader"), 10)
         self.assert_one_growing_chain()
+
+    def test_a_priority_takes_leadership_to_no_member_without_peers(self):
+        self.fail_a_common_gate(prefer_first=True)
+        leader, *standbys = self.hosts.all
+        eventually(lambda: leader.call("conductor_leader"))
+        self.await_block_from(leader)
+        leader.sim("link", "cut")
+        leader.sim("peerCount", 0)
+        until(lambda: any(host.call("conductor_leader") for host in standbys), 20)
+        terms = leader.log().count("event=leader_gained")
+        self.assert_stays(lambda: leader.log().count("event=leader_gained") == terms, 40)
+
+    def test_a_successor_with_a_dead_signer_gives_way_again(self):
+        leader, unsigned, other = self.fail_a_common_gate()
+        unsigned.sim("signerFails", True)
+        (unsigned.folder / "unsigned").touch()
+        eventually(lambda: all(host.call("conductor_peerStatus").get("unheardMs", 9999) < 1000 for host in (unsigned, other))
+                   and unsigned.call("conductor_peerStatus")["failingMs"] in range(4000, 5000))
+        leader.ctl(f"drain --to {unsigned.id} --force --wait 5s", None)
+        eventually(lambda: "event=leader_gained" in unsigned.log())
+        until(lambda: other.call("conductor_leader"), 20)
 
     def test_a_leader_whose_common_gate_flaps_stays_beside_standbys_that_are_cut_off(self):
         leader, *_ = self.fail_a_common_gate()

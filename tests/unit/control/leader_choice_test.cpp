@@ -113,6 +113,15 @@ TEST_CASE("a leader that no node hears gives way to a member with an older failu
         const auto other = rows[0].status.has_peers = GENERATE(unknown, no, yes);
         CHECK(gives_way() == (own == no && other == yes));
     }
+    SECTION("and prefers the member with the fewest failures") {
+        leader.situation.peers.own_node_has_peers = peer_status::Tristate::no;
+        rows[0].status.has_peers = peer_status::Tristate::yes;
+        rows.push_back(rows[0]);
+        rows[1].member.id = peer_c;
+        rows[0].status.failing_gates.insert("signer");
+        REQUIRE(gives_way());
+        CHECK(leader.choice.verdict().successors.front() == std::vector{peer_c});
+    }
     SECTION("or to one with fewer failures, which has heard nothing because it has led") {
         health.failing.insert("disk");
         rows[0].status.unheard = peer_status::long_ago;
