@@ -46,6 +46,7 @@ void NodeStanding::stored_moved(Instant now, const control::Head& head) {
 std::optional<control::Head> NodeStanding::node_seen(Instant now, const std::optional<control::Link>& node,
                                                      const control::StoredChain& chain) {
     answers_ = node.has_value();
+    if (!node) refusal_.reset();
     if (!node) return std::nullopt;
     const auto before = std::exchange(node_, node->block);
     const bool moved = before != node->block;
@@ -106,7 +107,7 @@ void NodeStanding::evidence_refused(Instant now, std::string why) {
 
 std::string NodeStanding::lasting_refusal(Instant now) const {
     constexpr Duration ordinary_start = std::chrono::seconds{10};
-    const bool lasts = answers_ && refusal_ && now >= refusal_->since + ordinary_start;
+    const bool lasts = refusal_ && now >= refusal_->since + ordinary_start;
     return lasts ? refusal_->why + "; read the node's log, and restart the node if it makes no progress" : "";
 }
 

@@ -107,6 +107,15 @@ class ShortEngines(HostsTest):
             host.sim("unstarted", False)
         eventually(lambda: leader.ctl("status", None).returncode == 0)
 
+    def test_the_time_without_a_safe_head_counts_from_the_return_of_the_engine(self):
+        _, standby, _ = self.hosts.roles()
+        standby.sim("unstarted", True)
+        eventually(lambda: standby.call("conductor_peerStatus")["continues"] == "behind")
+        standby.sim("program", "el", "dead")
+        self.assert_stays(lambda: not standby.call("conductor_status").get("nodeObstacle"), 11)
+        standby.sim("program", "el", "running")
+        self.assert_stays(lambda: "no safe head" not in (standby.call("conductor_status").get("nodeObstacle") or ""), 4)
+
     def test_an_idle_engine_of_another_kind_gets_no_remedy_of_op_geth(self):
         standby = next(host for host in self.hosts.all if host is not self.hosts.leader())
         standby.sim("fault", "el", {"method": "web3_clientVersion", "kind": "error", "code": -32601, "text": "Method not found"})
