@@ -100,7 +100,11 @@ struct PauseOrder {
     std::string reason{};
     bool drain{false};  ///< the member is about to be stopped
     PauseLasts lasts{PauseLasts::until_restart};
+    bool hold{false};  ///< the drain of the whole host, which is kept apart from the member's own pause
 };
+
+/// What a resume ends. The member acts again when neither a hold nor its own pause is left.
+enum class Ends : std::uint8_t { both, hold, own_pause };
 
 /// Operators' requests to the control loop. Any thread. Each `done` runs exactly once on the core thread,
 /// unless the loop has been destroyed.
@@ -113,6 +117,8 @@ public:
     virtual void pause_for(PauseOrder order, OperatorDone done) { pause(std::move(order.by), std::move(done)); }
     /// First asks the node whether it sequences, within the timeout of that call.
     virtual void resume(OperatorDone done) = 0;
+    /// As resume(). Only an operator that keeps records has holds.
+    virtual void resume_from(Ends, OperatorDone done) { resume(std::move(done)); }
     /// Lets the leader start without the reports of other members, until the next successful start
     /// (docs/design/control-loop.md#empty-log). Leader only.
     virtual void waive_peer_check(OperatorDone done) = 0;

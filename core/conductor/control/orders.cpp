@@ -22,6 +22,22 @@ LogField age_field(const OrderFacts& facts, const OrderRecord& record) {
     return {"for", go_duration(std::max(age, std::chrono::seconds{0}))};
 }
 
+std::optional<OrderRecord::OwnPause> own_pause_of(const std::optional<OrderRecord>& pause) {
+    if (!pause) return std::nullopt;
+    if (pause->held) return pause->own_pause;
+    return OrderRecord::OwnPause{pause->since, pause->by, pause->reason, pause->drained};
+}
+
+/// The record of that pause alone, which lasts as long as `before`.
+OrderRecord with_own_pause(const OrderRecord& before, const OrderRecord::OwnPause& own) {
+    return {.since = own.since,
+            .by = own.by,
+            .reason = own.reason,
+            .drained = own.drained,
+            .after_override = before.after_override,
+            .lasts = before.lasts};
+}
+
 }  // namespace
 
 OrderFacts order_facts(Instant now, OrderRecord::Wall wall, const Situation& situation,
@@ -103,9 +119,20 @@ Instant Orders::next_tick(Instant now) const {
 Orders::Effects Orders::pause(const OrderFacts& facts, OperatorRequestId request, const PauseOrder& order) {
     auto record = state_.paused.value_or(OrderRecord{});
     const auto lasts = std::max(record.lasts, order.lasts);
-    // A plain or repeated call must not erase who has drained the member, and when.
-    if (!state_.paused || (order.described && (order.reason != record.reason || order.drain != record.drained)))
-        record = {facts.wall, std::nullopt, order.by, order.reason, order.drain, record.after_override};
+    auto own = own_pause_of(state_.paused);
+    if (order.hold) {
+        // The option `paused` leaves no record. It applies at each start, so it counts only before the hold.
+        if (!record.held && !own && facts.paused) own.emplace();
+        if (!record.held) record = with_own_pause(record, {facts.wall, order.by, order.reason, true});
+        record.held = true;
+    } else if (!own || (order.described && (order.reason != own->reason || order.drain != own->drained))) {
+        // A plain or repeated call must not erase the caller and the time of a drain.
+        own = {facts.wall, order.by, order.reason, order.drain};
+    }
+    if (record.held)
+        record.own_pause = own;
+    else
+        record = with_own_pause(record, *own);
     record.lasts = lasts;
     save(&SavedOrders::paused, std::move(record));
     pause_loop(request);
@@ -139,8 +166,19 @@ bool Orders::needs_probe(const OrderFacts& facts) const {
     return state_.ended && state_.ended->needs_probe && !exempt;
 }
 
-Orders::Effects Orders::resume(const OrderFacts& facts, OperatorRequestId request) {
-    if (!needs_probe(facts)) {
+Orders::Effects Orders::resume(const OrderFacts& facts, OperatorRequestId request, Ends ends) {
+    const bool held = state_.paused && state_.paused->held;
+    // A host's undrain must not start a chain that its customer has halted, and the customer's resume must not
+    // give leadership to a host that is about to reboot.
+    const bool stays = ends == Ends::hold ? !held || state_.paused->own_pause : ends == Ends::own_pause && held;
+    if (stays) {
+        if (held) {
+            auto record = *state_.paused;
+            const auto own = std::exchange(record.own_pause, std::nullopt);
+            save(&SavedOrders::paused, ends == Ends::hold ? with_own_pause(record, *own) : record);
+        }
+        out_.emplace_back(Reply{request, {}});
+    } else if (!needs_probe(facts)) {
         resume_loop(request);
     } else if (open_) {
         out_.emplace_back(order::ProbeNode{request});
@@ -270,7 +308,9 @@ void Orders::begin_end(const OrderFacts& facts, Ending ending) {
 
 // op-node keeps its own override until it restarts, so the control loop must not start it again.
 void Orders::hold_back_node(const OrderFacts& facts) {
-    auto record = state_.paused.value_or(OrderRecord{facts.wall, std::nullopt, {}, "an override has ended"});
+    const OrderRecord::OwnPause own{facts.wall, {}, "an override has ended"};
+    auto record = state_.paused.value_or(with_own_pause({}, own));
+    if (record.held && !record.own_pause) record.own_pause = own;
     record.after_override = true;
     save(&SavedOrders::paused, std::move(record));
     pause_loop(std::nullopt);

@@ -31,6 +31,15 @@ struct OrderRecord {
     /// has it, so only this record tells that a node which has crashed is short of published blocks.
     std::optional<Head> highest{};
     PauseLasts lasts{PauseLasts::until_restart};
+    bool held{false};  ///< the host is drained, and the fields above describe that hold
+    struct OwnPause {
+        std::optional<Wall> since{};
+        std::string by{};
+        std::string reason{};
+        bool drained{false};
+        friend bool operator==(const OwnPause&, const OwnPause&) = default;
+    };
+    std::optional<OwnPause> own_pause{};  ///< it stays when the hold ends; empty without a hold
     friend bool operator==(const OrderRecord&, const OrderRecord&) = default;
 };
 
@@ -121,7 +130,7 @@ public:
 
     // Each request gets exactly one Reply.
     [[nodiscard]] Effects pause(const OrderFacts& facts, OperatorRequestId request, const PauseOrder& order);
-    [[nodiscard]] Effects resume(const OrderFacts& facts, OperatorRequestId request);
+    [[nodiscard]] Effects resume(const OrderFacts& facts, OperatorRequestId request, Ends ends = Ends::both);
     [[nodiscard]] Effects override_leader(const OrderFacts& facts, OperatorRequestId request,
                                           const LeaderOverride& order);
 

@@ -122,8 +122,11 @@ void LeadershipHistory::operator_call(std::string_view method, std::string_view 
     report::Event* event = nullptr;
     if (const auto own = own_changes.find(method); own != own_changes.end()) {
         const auto order = argument(0);
-        event = &add(order["drain"].boolean() == true ? EventKind::drained : own->second,
-                     order.string().value_or(order["reason"].string().value_or("")));
+        const bool drains = order["drain"].boolean() == true || order["hold"].boolean() == true;
+        const auto only = order["only"].string();
+        event =
+            &add(drains ? EventKind::drained : own->second,
+                 only ? "only its " + *only : order.string().value_or(order["reason"].string().value_or("")));
     } else if (const auto other = changes_of_members.find(method); other != changes_of_members.end()) {
         // As in op-conductor, these two calls also succeed for an id that is no member.
         const auto id = argument(0).string().value_or("");

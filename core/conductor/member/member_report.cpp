@@ -281,9 +281,16 @@ void Member::add_cluster(report::Report& report) const {
 
 void Member::add_orders(report::Report& report) const {
     const auto& state = orders_.orders().state();
-    if (const auto& pause = state.paused; pause && report.paused)
-        report.pause = report::Pause{unix_ms(pause->since), pause->by, pause->reason, pause->drained,
-                                     pause->lasts == control::PauseLasts::until_resume};
+    if (const auto& pause = state.paused; pause && report.paused) {
+        report.pause = {.since_ms = unix_ms(pause->since),
+                        .by = pause->by,
+                        .reason = shown_reason(*pause),
+                        .drained = pause->drained,
+                        .kept = pause->lasts == control::PauseLasts::until_resume,
+                        .held = pause->held,
+                        .unsaved = ports_.saved.lacks(saved_name::paused)};
+        if (const auto& own = pause->own_pause) report.pause->own = {own->reason, own->drained};
+    }
     if (state.overridden) report.own_override.until_ms = unix_ms(state.overridden->until);
     if (const auto block = state.overridden.value_or(state.ended.value_or(control::OrderRecord{})).highest)
         report.own_override.head = report::Block{block->number.value(), to_hex(block->hash)};

@@ -40,8 +40,12 @@ void OrderKeeper::pause_for(control::PauseOrder order, control::OperatorDone don
 }
 
 void OrderKeeper::resume(control::OperatorDone done) {
+    resume_from(control::Ends::both, std::move(done));
+}
+
+void OrderKeeper::resume_from(control::Ends ends, control::OperatorDone done) {
     submit({std::move(done), "resumed", pause_time_limit},
-           [this](auto id) { return orders_.resume(deps_.facts(), id); });
+           [this, ends](auto id) { return orders_.resume(deps_.facts(), id, ends); });
 }
 
 void OrderKeeper::override_leader(control::LeaderOverride request, control::OperatorDone done) {

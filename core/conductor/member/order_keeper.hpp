@@ -53,6 +53,7 @@ public:
 
     void pause(std::string by, control::OperatorDone done) override;
     void pause_for(control::PauseOrder order, control::OperatorDone done) override;
+    void resume_from(control::Ends ends, control::OperatorDone done) override;
     void resume(control::OperatorDone done) override;
     void override_leader(control::LeaderOverride request, control::OperatorDone done) override;
     void waive_peer_check(control::OperatorDone done) override;

@@ -150,6 +150,8 @@ public:
     virtual void store(const std::string& name, std::optional<std::string> text) = 0;
     /// Every store() has been written, has failed, or was replaced by a later one.
     [[nodiscard]] virtual bool idle() const = 0;
+    /// The last store() of this name is not on disk, because it still waits or has failed.
+    [[nodiscard]] virtual bool lacks(const std::string& /*name*/) const { return false; }
 };
 
 }  // namespace conductor::member

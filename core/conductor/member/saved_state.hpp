@@ -28,6 +28,8 @@ inline constexpr const char* problems{"problems"};
 
 using control::OrderRecord;
 
+/// The reason for the file and for reports, which 0.14 may read.
+[[nodiscard]] std::string shown_reason(const OrderRecord& pause);
 [[nodiscard]] std::string to_text(const OrderRecord& record);
 [[nodiscard]] OrderRecord parse_record(std::string_view text);
 [[nodiscard]] control::SavedOrders read_orders(SavedState& saved);

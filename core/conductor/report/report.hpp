@@ -93,15 +93,28 @@ struct RaftContact {
     friend bool operator==(const RaftContact&, const RaftContact&) = default;
 };
 
-/// Who paused a member, when and why.
+/// The pause that stays when a hold ends.
+struct OwnPause {
+    std::string reason{};
+    bool drained{false};
+    void fields(auto& f) { f("reason", reason)("drained", drained); }
+    friend bool operator==(const OwnPause&, const OwnPause&) = default;
+};
+
+/// The caller, the time and the reason of a member's pause.
 struct Pause {
     std::optional<std::int64_t> since_ms{};  ///< unix time
     std::string by{};
     std::string reason{};
-    bool drained{false};         ///< an operator was told that the member may be stopped
-    std::optional<bool> kept{};  ///< it survives every restart, whatever `paused.persist` says
+    bool drained{false};            ///< an operator was told that the member may be stopped
+    std::optional<bool> kept{};     ///< it survives every restart, whatever `paused.persist` says
+    std::optional<bool> held{};     ///< its whole host is drained, and the fields above describe that hold
+    std::optional<OwnPause> own{};  ///< only with `held`
+    bool unsaved{false};            ///< it is not on disk, so a restart would end it
+    bool held_by_guess{false};      ///< the reader has set `held`, because 0.14 does not tell whose drain it is
     void fields(auto& f) {
         f("sinceMs", since_ms)("by", by)("reason", reason)("drained", drained)("kept", kept);
+        f("held", held)("own", own)("unsaved", unsaved);
     }
     friend bool operator==(const Pause&, const Pause&) = default;
 };

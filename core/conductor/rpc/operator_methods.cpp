@@ -1,4 +1,5 @@
 #include "core/conductor/rpc/operator_methods.hpp"
+#include "core/conductor/report/pause_mark.hpp"
 
 #include <algorithm>
 #include <functional>
@@ -92,7 +93,7 @@ asio::awaitable<Answer> override_leader(ControlOperator& control, const control:
     co_return co_await run_operation(std::move(start));
 }
 
-constexpr std::size_t longest_pause_reason = 200;
+using report::longest_pause_reason;
 
 /// Empty on success.
 std::string read_pause_order(const json::View& object, control::PauseOrder& order) {
@@ -104,6 +105,8 @@ std::string read_pause_order(const json::View& object, control::PauseOrder& orde
             order.reason = *reason;
         } else if (const auto drain = value.boolean(); drain && key == "drain") {
             order.drain = *drain;
+        } else if (const auto hold = value.boolean(); hold && key == "hold") {
+            order.hold = *hold;
         } else {
             return "cannot use " + json::quote(key) +
                    ", want \"reason\" with a text or \"drain\" with a boolean";
@@ -128,6 +131,22 @@ asio::awaitable<Answer> pause(ControlOperator& control, Params params, const Cal
             co_return invalid_argument(0, error);
     }
     Operation start = std::bind_front(&ControlOperator::pause_for, &control, order);
+    co_return co_await run_operation(std::move(start));
+}
+
+asio::awaitable<Answer> resume(ControlOperator& control, Params params, const Caller&) {
+    const auto arguments = positional(params, 1);
+    if (!arguments) co_return arguments.error();
+    auto ends = control::Ends::both;
+    if (!arguments->empty()) {
+        const json::View object{arguments->front()};
+        if (arguments->size() > 1 || !object.is_object()) co_return too_many_arguments(0);
+        const auto only = object["only"].string();
+        if (object.members().size() != 1 || (only != "hold" && only != "pause"))
+            co_return invalid_argument(0, R"(want "only" with "hold" or "pause")");
+        ends = only == "hold" ? control::Ends::hold : control::Ends::own_pause;
+    }
+    Operation start = std::bind_front(&ControlOperator::resume_from, &control, ends);
     co_return co_await run_operation(std::move(start));
 }
 
@@ -189,7 +208,7 @@ void add_control_methods(MethodTable& table, ControlOperator& control, const con
         table.add<>(name, write,
                     [&control, operation] { return run_operation(std::bind_front(operation, &control)); });
     };
-    add("conductor_resume", &ControlOperator::resume);
+    table.add_with_caller("conductor_resume", write, std::bind_front(&resume, std::ref(control)));
     add("conductor_stop", &ControlOperator::stop);
     add("conductor_waivePeerCheck", &ControlOperator::waive_peer_check);
 }

@@ -4,6 +4,7 @@
 #include <condition_variable>
 #include <map>
 #include <mutex>
+#include <set>
 #include <thread>
 #include <utility>
 #include <vector>
@@ -42,6 +43,7 @@ struct StateFiles::Writer {
     const std::string directory;
     std::mutex mutex;  // guards the members below; never held during a disk call
     std::map<std::string, std::optional<std::string>> pending;
+    std::set<std::string> unsaved;  // the names that wait, are being written, or have failed
     std::condition_variable woken;
     bool writing{false};
     bool ended{false};
@@ -76,6 +78,7 @@ std::optional<std::string> StateFiles::read(const std::string& name) {
 void StateFiles::store(const std::string& name, std::optional<std::string> text) {
     const std::lock_guard lock{writer_->mutex};
     writer_->pending[name] = std::move(text);
+    writer_->unsaved.insert(name);
     writer_->writing = true;
     writer_->woken.notify_one();
 }
@@ -83,6 +86,11 @@ void StateFiles::store(const std::string& name, std::optional<std::string> text)
 bool StateFiles::idle() const {
     const std::lock_guard lock{writer_->mutex};
     return !writer_->writing;
+}
+
+bool StateFiles::lacks(const std::string& name) const {
+    const std::lock_guard lock{writer_->mutex};
+    return writer_->unsaved.contains(name);
 }
 
 void StateFiles::Writer::write_pending() {
@@ -101,6 +109,8 @@ void StateFiles::Writer::write_pending() {
             for (const auto& [name, text] : batch)
                 if (text.has_value() == exists && !write(name, text)) failed.emplace(name, text);
         lock.lock();
+        std::erase_if(unsaved,
+                      [&](const auto& name) { return !pending.contains(name) && !failed.contains(name); });
     }
 }
 

@@ -28,6 +28,7 @@ public:
     [[nodiscard]] std::optional<std::string> read(const std::string& name) override;
     void store(const std::string& name, std::optional<std::string> text) override;
     [[nodiscard]] bool idle() const override;
+    [[nodiscard]] bool lacks(const std::string& name) const override;
 
 private:
     struct Writer;

@@ -4,6 +4,8 @@
 
 #include <algorithm>
 
+#include "core/conductor/report/pause_mark.hpp"
+
 namespace conductor::cluster_view {
 
 void read_sentences(Report& report) {
@@ -20,6 +22,10 @@ void read_sentences(Report& report) {
     for (auto& event : report.events)
         event.after_failed_start =
             event.kind == EventKind::transfer && event.reason.contains("failed to start sequencer");
+    if (auto& pause = report.pause; pause && pause->drained && !pause->held) {
+        pause->held = pause->held_by_guess = true;
+        if (report::pause_mark_of(pause->reason).present) pause->own = {report::lost_pause_reason};
+    }
     auto& blocker = report.node_blocker;
     if (blocker.text.empty()) return;
     const auto end_of_cause = blocker.text.rfind("; ");

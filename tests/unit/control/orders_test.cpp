@@ -60,8 +60,8 @@ struct OrderedMember {
         return reply();
     }
     void pause(const PauseOrder& order = {}) { take(orders.pause(facts, last = last.next(), order)); }
-    std::optional<std::string> resume() {
-        take(orders.resume(facts, last = last.next()));
+    std::optional<std::string> resume(Ends ends = Ends::both) {
+        take(orders.resume(facts, last = last.next(), ends));
         return reply();
     }
     std::ptrdiff_t logged(const char* event) const { return std::ranges::count(events, event); }
@@ -87,6 +87,45 @@ bool order_refused(const std::optional<std::string>& reply) {
 }
 
 }  // namespace
+
+TEST_CASE("a member acts again when neither its hold nor its own pause is left", "[orders]") {
+    OrderedMember member;
+    const PauseOrder hold{
+        .described = true, .reason = "kernel", .lasts = PauseLasts::until_resume, .hold = true};
+    const PauseOrder own{.described = true, .reason = "key change", .drain = GENERATE(false, true)};
+    const bool holds_first = GENERATE(false, true);
+    member.pause(holds_first ? hold : own);
+    member.pause(holds_first ? own : hold);
+    member.pause(hold);
+    if (GENERATE(false, true)) member.restart();
+
+    SECTION("the end of the hold leaves the pause as it was") {
+        for (int run = 0; run < 2; ++run) CHECK(member.resume(Ends::hold) == order_accepted);
+        REQUIRE(member.facts.paused);
+        CHECK(member.disk.paused->reason == own.reason);
+        CHECK(member.disk.paused->drained == own.drain);
+        member.resume(Ends::own_pause);
+    }
+    SECTION("the end of the pause leaves the hold") {
+        CHECK(member.resume(Ends::own_pause) == order_accepted);
+        REQUIRE(member.facts.paused);
+        CHECK(member.disk.paused->drained);
+        member.resume(Ends::hold);
+    }
+    SECTION("a plain resume ends both") {
+        member.resume();
+    }
+    CHECK_FALSE(member.facts.paused);
+    CHECK_FALSE(member.disk.paused.has_value());
+}
+
+TEST_CASE("the option paused counts as a pause only before a hold", "[orders]") {
+    OrderedMember member;
+    const bool paused_before = member.facts.paused = GENERATE(false, true);
+    for (int run = 0; run < 2; ++run) member.pause({.lasts = PauseLasts::until_resume, .hold = true});
+    member.resume(Ends::hold);
+    CHECK(member.facts.paused == paused_before);
+}
 
 TEST_CASE("an override outlasts the sequencer, whatever the role, the pause and the restarts", "[orders]") {
     OrderedMember member;

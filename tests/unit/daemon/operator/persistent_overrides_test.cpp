@@ -209,6 +209,21 @@ TEST_CASE("after a restart an override lasts for its remaining time, if any", "[
     CHECK(capture.contains("leadership is still overridden by an operator") != expired);
 }
 
+TEST_CASE("the file of a hold means the same to this version and to 0.14", "[daemon][overrides]") {
+    OrderRecord pause{.reason = "kernel", .drained = true};
+    CHECK(parse_record(to_text(pause)) == pause);
+    pause.held = true;
+    CHECK(parse_record(to_text(pause)) == pause);
+    CHECK(parse_record("reason kernel\ndrained\n") == pause);
+
+    pause.own_pause = {OrderRecord::Wall{1s}, "h:1", GENERATE("", "key change"), GENERATE(false, true)};
+    CHECK(parse_record(to_text(pause)) == pause);
+    CHECK(to_text(pause).starts_with("reason kernel (paused before)\ndrained\n"));
+    const auto of_last_release = parse_record("reason kernel (paused before)\ndrained\n");
+    CHECK(of_last_release.held);
+    CHECK(of_last_release.own_pause.has_value());
+}
+
 TEST_CASE("an unreadable file counts as an override without expiry", "[daemon][overrides]") {
     const std::string content =
         GENERATE(as<std::string>{}, "", "\n\n", "until_unix_ms soon\n", "until_unix_ms 99999999999999999999\n",
