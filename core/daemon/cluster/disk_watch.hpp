@@ -22,7 +22,7 @@ public:
         if (took > bound_) last_slow_ = took;
         flushed_at_ = now;
     }
-    void set_free_bytes(std::uint64_t bytes) { free_bytes_ = bytes; }
+    void set_free_bytes(std::optional<std::uint64_t> bytes) { free_bytes_ = bytes; }
 
     /// Without writes nothing would show that the disk has recovered, so the state then expires.
     [[nodiscard]] report::Disk state(Instant now) const {

@@ -114,7 +114,7 @@ void ControlRuntime::listen_to(chain_log::Events& events) {
     };
     events.store_stats = [this](const storage::StoreStats& stats) {
         disk_.set_free_bytes(stats.free_bytes);
-        deps_.metrics.storage_free_bytes.set(stats.free_bytes);
+        if (stats.free_bytes) deps_.metrics.storage_free_bytes.set(*stats.free_bytes);
         deps_.metrics.storage_log_bytes.set(stats.bytes_on_disk);
     };
 }

@@ -47,8 +47,8 @@ struct StoreStats {
     std::uint64_t bytes_written{0};
     std::uint64_t bytes_on_disk{0};  ///< of segment files, spares included
     std::uint64_t segments{0};
-    std::uint64_t free_bytes{0};      ///< on the volume
-    std::uint64_t spares{0};          ///< segment files ready for use
+    std::optional<std::uint64_t> free_bytes{};  ///< on the volume; empty if the directory is closed
+    std::uint64_t spares{0};                    ///< segment files ready for use
     std::uint64_t spare_failures{0};  ///< failures to create a spare or write the index, as on a full disk
 };
 

@@ -120,7 +120,7 @@ TEST_CASE("a log on real files survives restarts, with or without a thread for t
         must_write(*store, snapshot);
         model.take_snapshot(*snapshot.snapshot, snapshot.snapshot_payload, false);
         REQUIRE(store->idle().has_value());
-        CHECK(store->stats().free_bytes > 0);
+        CHECK(store->stats().free_bytes.value_or(0) > 0);
     }
     CHECK(difference(*must_open(files, options), model) == "");
 }
