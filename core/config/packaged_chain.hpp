@@ -2,8 +2,11 @@
 // (docs/install.md#several-chains). Pure.
 #pragma once
 
+#include <algorithm>
 #include <filesystem>
 #include <string>
+
+#include "core/lib/base/text.hpp"
 
 namespace conductor::config {
 
@@ -12,6 +15,20 @@ inline constexpr const char* packaged_configuration = "/etc/conductord/";
 inline constexpr const char* packaged_profiles = "/etc/conductord/networks.d";
 /// Begins the name of an instance's own user and group. That user's home is the instance's storage.
 inline constexpr const char* instance_user_prefix = "conductord-";
+
+/// Whether a directory of that name in /etc/conductord can be an instance's. Some are the plain unit's.
+[[nodiscard]] inline bool is_instance_name(const std::string& name) {
+    constexpr std::size_t longest = 200;  // a unit's name has at most 255 characters
+    const auto is_plain = [](char c) { return text::is_letter(c) || text::is_digit(c); };
+    const auto is_allowed = [&](char c) { return is_plain(c) || c == '-' || c == '_' || c == '.'; };
+    return !name.empty() && name.size() <= longest && is_plain(name.front()) &&
+           std::ranges::all_of(name, is_allowed) && name != "security" && !name.ends_with(".d") &&
+           !name.starts_with("conductord.");
+}
+
+/// With this variable the daemon only checks its configuration. Unlike a flag, it passes through any script in
+/// `ExecStart=`. The daemon then prints a line with the variable's value, its exit code and `raft.storage.dir`.
+inline constexpr const char* service_check_variable = "CONDUCTORD_CHECK";
 
 struct PackagedChain {
     std::string instance{};  ///< empty for the plain unit

@@ -39,6 +39,11 @@ namespace conductor::config {
     const std::string group = own != nullptr && std::string_view{own->gr_name}.starts_with(instance_user_prefix)
                                   ? own->gr_name
                                   : "conductord";
+    // The group of the plain unit would let that chain read the instance's keys.
+    const auto below = path.substr(std::string_view{packaged_configuration}.size());
+    const auto folder = below.substr(0, below.find('/'));
+    if (reads_directory && group == "conductord" && folder != below && is_instance_name(folder))
+        return "; give the instance its user and its files: conductorctl instance create " + folder;
     if (reads_directory)
         return "; the group " + group + " must be able to read it: chgrp -R " + group + " " + path +
                " && chmod -R g+rX " + path;

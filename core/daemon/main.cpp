@@ -12,6 +12,7 @@
 
 #include "core/config/load.hpp"
 #include "core/daemon/daemon.hpp"
+#include "core/daemon/startup/bound_folder.hpp"
 #include "core/daemon/startup/host_checks.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/lib/resources/resources.hpp"
@@ -93,7 +94,9 @@ void add_networks(config::Dependencies& deps) {
 
 /// For a reload: reads the files again, with the arguments and variables of the start.
 Result<daemon::ReloadedConfig, daemon::Problems> read_again(const std::vector<std::string>& arguments,
-                                                            const config::Dependencies& deps) {
+                                                            const config::Dependencies& deps,
+                                                            const daemon::BoundFolder& folder) {
+    if (auto problem = folder.problem(); !problem.empty()) return daemon::Problems{std::move(problem)};
     auto loaded = config::load(arguments, deps);
     for (const auto& line : loaded.lines)
         if (line.level == logging::Level::warn) logging::global().log(line);
@@ -127,14 +130,20 @@ int main(int argc, char** argv) {
     add_networks(deps);
     deps.version = CONDUCTOR_VERSION;
     deps.output_is_terminal = ::isatty(STDOUT_FILENO) == 1;
-    const std::vector<std::string> arguments{argv + 1, argv + argc};
+    std::vector<std::string> arguments{argv + 1, argv + argc};
+    const char* service_check = std::getenv(config::service_check_variable);
+    if (service_check != nullptr) arguments.insert(arguments.begin(), "--check-config");
     auto loaded = config::load(arguments, deps);
 
     logging::configure(
         {loaded.log.level, loaded.log.format, loaded.log.color, loaded.log.pid, logging::stdout_is_journal()});
     if (auto* exit = std::get_if<config::Exit>(&loaded.outcome)) {
-        if (loaded.checked) *exit = config::check_result(daemon::startup_problems(*loaded.checked));
+        if (loaded.checked)
+            *exit = config::check_result(daemon::startup_problems(*loaded.checked, service_check != nullptr));
         std::fputs(exit->output.c_str(), stdout);
+        if (service_check != nullptr)
+            std::printf("%s %d %s\n", service_check, loaded.checked ? exit->code : 1,
+                        loaded.checked ? loaded.checked->raft.storage_dir.c_str() : "");
         std::fflush(stdout);
         for (const auto& line : loaded.lines) logging::global().log(line);
         if (exit->crit) logging::global().log(*exit->crit);
@@ -149,7 +158,9 @@ int main(int argc, char** argv) {
         logging::crit("Application failed", {{"message", "failed to setup: " + text::join(problems, "; ")}});
         return daemon::exit_failed;
     }
-    auto read = [arguments, deps] { return read_again(arguments, deps); };
+    auto read = [arguments, deps, folder = daemon::BoundFolder{settings.values.text("config")}] {
+        return read_again(arguments, deps, folder);
+    };
     daemon::Daemon conductord{std::move(settings),
                               CONDUCTOR_VERSION,
                               {std::move(service_socket), std::move(read), std::move(loaded.effective)}};

@@ -54,6 +54,28 @@ void note_sandbox(const std::filesystem::path& storage) {
     std::fprintf(stderr, "note: %s\n", config::storage_advice(storage.string()).c_str());
 }
 
+// The check of a service sees the data read-only. The kernel reports that only if the permissions suffice.
+bool may_write(const std::filesystem::path& path) {
+    return ::access(path.c_str(), R_OK | W_OK) == 0 || errno != EACCES;
+}
+
+/// The first file or directory that a start needs, and that this user lacks the rights for; empty if none.
+std::string closed_data(const std::filesystem::path& data) {
+    namespace fs = std::filesystem;
+    const auto storage = data.parent_path();
+    // The unit gives its own directory to its user at each start.
+    if (!may_write(storage)) return storage.string().starts_with(config::packaged_storage) ? "" : storage;
+    std::vector<fs::path> written{data, data / "lock", data / "segments"};
+    std::error_code error;
+    for (fs::directory_iterator at{written.back(), error}, end; !error && at != end; at.increment(error))
+        written.push_back(at->path());
+    if (const auto closed = std::ranges::find_if_not(written, may_write); closed != written.end())
+        return *closed;
+    for (const auto* name : {"vote", "identity"})
+        if (::access((data / name).c_str(), R_OK) != 0 && errno == EACCES) return data / name;
+    return {};
+}
+
 // Many plugins check their options only when they are created. No check runs, and no observer gets an event.
 Problems plugin_problems(const config::Settings& settings) {
     // This process stands for the daemon, so it keeps the variables and withholds them from a plugin's process.
@@ -97,8 +119,8 @@ std::vector<std::string> listen_problems(const config::Resolved& values) {
     return problems;
 }
 
-std::vector<std::string> startup_problems(const config::Settings& settings) {
-    note_sandbox(settings.raft.storage_dir);
+std::vector<std::string> startup_problems(const config::Settings& settings, bool as_service) {
+    if (!as_service) note_sandbox(settings.raft.storage_dir);
     auto problems = listen_problems(settings.values);
     for (const auto& problem : plugin_problems(settings))
         problems.push_back("failed to load plugins: " + problem);
@@ -108,7 +130,12 @@ std::vector<std::string> startup_problems(const config::Settings& settings) {
         problems.push_back(
             path + ": permission denied for " + plugin::own_account().shown() +
             config::configuration_advice(path, ::access(config::packaged_configuration, R_OK) == 0));
-    for (const auto& problem : foresee_takeover(store_options(settings))) problems.push_back(problem);
+    const auto store = store_options(settings);
+    if (const auto closed = as_service ? closed_data(store.directory) : ""; !closed.empty())
+        problems.push_back(closed + ": permission denied for " + plugin::own_account().shown() + "; " +
+                           config::storage_advice(settings.raft.storage_dir));
+    else if (!as_service || may_write(settings.raft.storage_dir))
+        std::ranges::copy(foresee_takeover(store, as_service), std::back_inserter(problems));
     if (const auto locks = read_lock_files(settings.values))
         log_warnings(*locks);
     else

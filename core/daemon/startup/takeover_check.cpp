@@ -43,7 +43,7 @@ void note_takeover_space(storage::FileSystem& files, const storage::StoreOptions
 
 }  // namespace
 
-std::string takeover_permission_problem(const std::string& directory) {
+std::string takeover_permission_problem(const std::string& directory, bool sees_read_only) {
     namespace fs = std::filesystem;
     const fs::path top{directory};
     std::vector<fs::path> paths{top, top / storage::go_log_file, top / storage::go_vote_file,
@@ -56,6 +56,7 @@ std::string takeover_permission_problem(const std::string& directory) {
         const int of_file = path == top / storage::go_log_file ? R_OK | W_OK : R_OK;  // for its lock
         const int needed = fs::is_directory(path, error) ? R_OK | W_OK | X_OK : of_file;
         if (::faccessat(AT_FDCWD, path.c_str(), needed, AT_EACCESS) == 0 || errno == ENOENT) continue;
+        if (errno == EROFS && sees_read_only) continue;
         const std::string cause = std::strerror(errno);
         return path.string() + ": " + cause + ", so " + plugin::own_account().shown() +
                " cannot take over op-conductor's files, and nothing was changed; " +
@@ -66,10 +67,11 @@ std::string takeover_permission_problem(const std::string& directory) {
     return {};
 }
 
-std::vector<std::string> foresee_takeover(const storage::StoreOptions& options) {
+std::vector<std::string> foresee_takeover(const storage::StoreOptions& options, bool as_service) {
     storage::PosixFiles files;
     const auto& directory = options.directory;
     const auto owner = takeover::owner_of(files, directory);
+    if (!owner && as_service) return {owner.error().text};
     // Any user may check a configuration, also one to whom the daemon's directory is closed.
     if (!owner) std::fprintf(stderr, "note: a start as this user would fail: %s\n", owner.error().text.c_str());
     if (!owner || *owner == takeover::Owner::conductord) return {};
@@ -78,7 +80,8 @@ std::vector<std::string> foresee_takeover(const storage::StoreOptions& options) 
         if (accepted || accepted.error().code != storage::StoreErrc::foreign) return {};
         return {accepted.error().text};
     }
-    if (auto problem = takeover_permission_problem(directory); !problem.empty()) return {std::move(problem)};
+    if (auto problem = takeover_permission_problem(directory, as_service); !problem.empty())
+        return {std::move(problem)};
     std::fprintf(stderr,
                  "note: a start as %s would take over op-conductor's data in %s; for another user, change the "
                  "owner of that directory first\n",

@@ -91,7 +91,8 @@ Environment parse_environment_file(std::string_view content, std::vector<std::st
     return out;
 }
 
-LocalDaemon find_local_daemon(Environment environment, const Files& files, const std::string& env_file) {
+LocalDaemon find_local_daemon(Environment environment, const Files& files, const std::string& env_file,
+                              Environment of_service) {
     const std::string port_variable = "OP_CONDUCTOR_RPC_PORT";
     const bool caller_sets_port = environment.contains(port_variable);
     LocalDaemon out;
@@ -102,6 +103,7 @@ LocalDaemon find_local_daemon(Environment environment, const Files& files, const
         read_env_file(env_file, content->text, deps.environment, out.problems);
     else if (files.exists(env_file))
         out.problems.push_back("open " + env_file + ": " + content.error().text);
+    deps.environment.merge(of_service);
     // The defaults of the unit, which apply unless the file sets these variables.
     const auto toml = (std::filesystem::path{env_file}.parent_path() / "conductord.toml").string();
     if (env_file != packaged_env_file && files.exists(toml))

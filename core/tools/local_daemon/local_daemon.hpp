@@ -22,8 +22,10 @@ struct LocalDaemon {
 
 /// A variable in `environment` takes precedence over the same one in `env_file`, which may be absent.
 /// Unless a variable names the TOML file, it is the `conductord.toml` beside `env_file`, or else the default.
+/// `of_service` has the variables of the running daemon, and supplies those that the other two lack.
 [[nodiscard]] LocalDaemon find_local_daemon(Environment environment, const Files& files,
-                                            const std::string& env_file = packaged_env_file);
+                                            const std::string& env_file = packaged_env_file,
+                                            Environment of_service = {});
 
 /// Parses a file as systemd's `EnvironmentFile=` does; see systemd.exec(5). Adds `LINE: reason` to `ignored`
 /// for each line that sets no variable, or that swallows the following ones.
