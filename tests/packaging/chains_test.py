@@ -186,11 +186,10 @@ class SeveralChains(PluginHostsTest):
 
         first.shell("conductorctl --network acme drain; systemctl stop conductord@acme")
         self.assertRegex(first.shell("conductorctl status || true"), r"(?s)Other chains on this host have problems.*\nacme ")
-        self.assertIn("Nothing was changed", self.refusal("conductorctl drain --all-networks"))
-        self.assertNotIn("drained by", first.shell(f"conductorctl --network {LONG} status || true"))
+        self.assertIn("conductord@acme is stopped", first.shell("conductorctl drain --all-networks --dry-run 2>&1"))
         self.assertIn("Dry run", first.shell("conductorctl --network acme revert --dry-run"))
         self.assertRegex(self.refusal("conductorctl --network acme recover --dry-run"), "still respond: acme-2")
-        first.shell("systemctl start conductord@acme; conductorctl undrain --all-networks")
+        first.shell("systemctl start conductord@acme; conductorctl --network acme undrain")
 
     def reboot_a_drained_host(self):
         member = self.members[2]

@@ -22,6 +22,9 @@ int transfer(const Context& context);
 int pause_members(const Context& context);
 int resume_members(const Context& context);
 int drain(const Context& context);
+/// As drain(). `added` tells whether this run has left the member drained, and has not found it so.
+int add_hold(const Context& context, bool& added);
+int take_hold_back(const Context& context);
 int undrain(const Context& context);
 int bootstrap(const Context& context);
 int member_add(const Context& context);

@@ -84,7 +84,8 @@ void read_values(const CLI::App& app, const std::vector<Parameter>& parameters, 
             context.repeat_in_fixes(parameter.name, values);
         }
         if (values.empty() && !parameter.default_value.empty()) values = {parameter.default_value};
-        if (values.empty() && parameter.count == Count::required)
+        // With that flag, the command finds its arguments for each chain, or is refused.
+        if (values.empty() && parameter.count == Count::required && !context.has("--all-networks"))
             throw usage_error(context, parameter.name + " is missing");
         if (values.size() > 1 && parameter.count != Count::any && parameter.value != Value::none)
             throw usage_error(context, parameter.name + " is given more than once");
@@ -224,6 +225,8 @@ int run_command_line(Context& context, std::vector<std::string> words) {
     read_values(*chosen, command->all_parameters(), context);
     if (context.has("CLUSTER_FILE") && !context.is_typed("--cluster"))
         context.repeat_in_fixes("--cluster", context.list("CLUSTER_FILE"));
+    if (context.has("--except") && !context.has("--all-networks"))
+        throw usage_error(context, "--except needs --all-networks");
     select_chain(context);
     return context.has("--all-networks") ? run_on_all_networks(context) : command->run(context);
 }

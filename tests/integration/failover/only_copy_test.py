@@ -45,8 +45,8 @@ class OnlyCopy(HostsTest):
 
     def test_a_drain_waits_for_the_only_copy(self):
         leader, others = self.lose_engine(imports_first=True)
-        eventually(lambda: "event=block_spared" in leader.log())
-        engine_returns = threading.Timer(1.5, leader.sim, ("program", "el", "running"))
+        eventually(lambda: leader.call("conductor_status")["head"] is None)
+        engine_returns = threading.Timer(3, leader.sim, ("program", "el", "running"))
         engine_returns.start()
         drained = leader.ctl("drain")
         engine_returns.join()
@@ -54,6 +54,13 @@ class OnlyCopy(HostsTest):
         numbers = [block["number"] for block in self.hosts.ledger.blocks()]
         self.assertEqual(numbers, list(range(numbers[0], numbers[-1] + 1)))
         self.assert_prints(drained, "no other node had its newest block")
+
+    def test_a_transfer_that_has_waited_for_a_failover_adds_no_second_one(self):
+        leader, others = self.lose_engine(imports_first=True, HEALTHCHECK_UNSAFE_INTERVAL="600")
+        eventually(lambda: "event=block_spared" in leader.log())
+        self.assert_prints(leader.ctl("transfer --dry-run"), "leaves the newest block unpublished")
+        self.assert_prints(leader.ctl("transfer"), "Nothing to do")
+        self.assertEqual(sum(host.log().count("event=leader_gained") for host in others), 1)
 
     def test_an_engine_that_stays_dead_is_given_up_before_the_block_timeout(self):
         leader, others = self.lose_engine(imports_first=True, HEALTHCHECK_UNSAFE_INTERVAL="600")

@@ -257,7 +257,9 @@ void Change::independent_step(const std::string& text, std::function<void()> act
 }
 
 void Change::refuse(const std::string& reason, const std::string& fix) {
-    refuse_with_own_flag(forced() ? reason : reason + " (--force skips this check)", fix);
+    // For a whole host, that flag would skip the checks of every chain.
+    const bool offers_force = !forced() && !context.has("--all-networks");
+    refuse_with_own_flag(offers_force ? reason + " (--force skips this check)" : reason, fix);
 }
 
 void Change::refuse_with_own_flag(const std::string& reason, const std::string& fix) {

@@ -48,7 +48,7 @@ void mark_as_joining(Change& change, const std::string& id, bool stays_paused) {
     auto reason =
         stays_paused ? std::string{held_pause} + operators_reason(member) : std::string{joining_pause};
     reason.resize(text::cut(reason, longest_pause_reason).size());
-    send_pause(change, id, reason, is_drained(member));
+    send_pause(change, id, reason, has_own_drain(member));
 }
 
 void plan_start_of_joining(Change& change, const std::string& id) {
@@ -71,7 +71,7 @@ void plan_end_of_joining(Change& change, const std::string& id) {
                     change.wait(id, [](const Report&) { return true; }, "does not respond");
                     const auto& member = change.session.member(id);
                     if (stays_paused || has_operators_pause(member))
-                        return send_pause(change, id, operators_reason(member), is_drained(member));
+                        return send_pause(change, id, operators_reason(member), has_own_drain(member));
                     resume_member(change, id);
                 });
 }

@@ -1,8 +1,7 @@
-// `transfer`, `pause`, `resume`, `drain` and `undrain`.
+// `transfer`, `pause` and `resume`.
 #include <algorithm>
 
 #include "core/lib/base/text.hpp"
-#include "core/lib/base/utf8.hpp"
 #include "core/tools/cluster_view/diagnosis.hpp"
 #include "core/tools/cluster_view/progress.hpp"
 #include "core/tools/conductorctl/change/steps.hpp"
@@ -10,24 +9,6 @@
 
 namespace conductor::conductorctl {
 namespace {
-
-constexpr std::int64_t unknown_argument_code = -32602;
-/// Ends the reason of a drain that has found its member paused. Every version of the daemon keeps a reason.
-constexpr std::string_view paused_before{" (paused before)"};
-
-// op-conductor takes no argument, and keeps no record. There the pause alone shows a drain to other operators.
-void call_pause(Change& change, const std::string& id, const json::Object& order) {
-    const auto response = change.session.try_command(id, "conductor_pause", params_of(order));
-    if (response) return;
-    if (response.error().code != unknown_argument_code)
-        throw CommandError{id + ": " + response.error().message, "conductorctl status"};
-    change.session.command(id, "conductor_pause");
-}
-
-void pause_member(Change& change, const std::string& id) {
-    call_pause(change, id, json::Object{}.add("keep", true));
-    change.wait(id, [](const Report& report) { return report.paused; }, "is not paused");
-}
 
 struct Selection {
     std::vector<std::string> responding;  ///< the leader first
@@ -63,32 +44,9 @@ void plan_failure_of_silent(Change& change, const Selection& selection) {
                             [ids] { throw CommandError{"no response from " + ids}; });
 }
 
-// In a cluster that stands by, only the pauses keep a sequencer from starting, because any member may be
-// elected. The leader's own check is not enough: op-conductor has none, and it misses slow chains.
-void check_end_of_standby(Change& change) {
-    const auto& cluster = change.cluster();
-    const auto* leader = cluster.leader();
-    const bool may_start = leader != nullptr ? leader->report->paused : cluster.electors() >= cluster.quorum();
-    if (!may_start || !active_sequencers(cluster).empty()) return;
-    check_override_blocks(change);
-    check_no_outside_sequencer(change);
-}
-
 // After a resume, `bootstrap` would take such a member for an operator's nonvoter.
 bool awaits_promotion(const Member& member) {
     return member.listed && !member.voter && is_joining(member);
-}
-
-void check_resume(Change& change, const Member& member) {
-    if (awaits_promotion(member))
-        change.refuse("bootstrap has not finished adding " + member.id, "conductorctl bootstrap");
-    if (change.cluster().leaders().size() > 1)
-        change.refuse("several members report that they lead, and each would start its sequencer",
-                      "conductorctl status");
-    if (member.report && member.report->overridden && member.report->sequencing == true &&
-        !member.report->leader)
-        change.refuse(member.id + " produces blocks under an override, and its conductor would stop them",
-                      command_for("override off", member.id));
 }
 
 void plan_pausing(Change& change) {
@@ -102,6 +60,8 @@ void plan_pausing(Change& change) {
         change.independent_step("pause " + id, [&change, id, takes_over] {
             if (takes_over) take_pause_over(change, id);
             pause_member(change, id);
+            if (const auto unsaved = unsaved_pause(change, id))
+                throw CommandError{unsaved->reason, unsaved->fix};
         });
         if (report.leader)
             change.note("While the leader is paused, a failure of its sequencer causes no failover.");
@@ -121,9 +81,22 @@ void leave_to_bootstrap(Change& change, Selection& selection) {
     }
 }
 
+// The host of such a member may reboot at any moment.
+void leave_to_hosts(Change& change, Selection& selection) {
+    for (const auto& member : change.cluster().members) {
+        if (!has_hold(member) || is_held_by_guess(member) || std::erase(selection.responding, member.id) == 0)
+            continue;
+        change.note(member.id + " stays drained until its host is undrained.");
+        if (own_pause_of(member))
+            change.independent_step("end the pause of " + member.id + " beneath its hold",
+                                    [&change, id = member.id] { end_own_pause(change, id); });
+    }
+}
+
 void plan_resuming(Change& change) {
     auto selection = select_members(change);
     if (change.context.has("--all")) leave_to_bootstrap(change, selection);
+    if (change.context.has("--all")) leave_to_hosts(change, selection);
     bool leader_resumed = false;
     for (const auto& id : selection.responding) {
         // Only a resume ends the record of an override, also on a member that was never paused.
@@ -145,122 +118,7 @@ void plan_resuming(Change& change) {
     }
     plan_failure_of_silent(change, selection);
     if (leader_resumed && active_sequencers(change.cluster()).empty()) plan_wait_for_blocks(change);
-    change.goal(selection.are("resumed"));
-}
-
-// A paused voter may be drained too, and may be stopped at any moment.
-std::optional<Obstacle> needed_for_quorum(const Cluster& cluster, const std::string& id) {
-    std::vector<std::string> absent{id};
-    std::string detail;
-    std::string fix = "conductorctl member add ID RAFT_ADDRESS";
-    for (const auto& other : cluster.members) {
-        if (other.id == id && !other.voter) return std::nullopt;
-        if (!other.voter || other.id == id || (counts_for_quorum(cluster, other) && !other.report->paused))
-            continue;
-        absent.push_back(other.id);
-        if (const auto missing = missing_log(cluster, other); !missing.empty()) detail = ", because " + missing;
-        fix = before_resume(other) + "First put " + other.id +
-              " back into service: " + command_for("undrain", other.id);
-    }
-    if (cluster.voters() >= cluster.quorum() + absent.size()) return std::nullopt;
-    return Obstacle{"without " + text::join(absent, " and ") + " the cluster has no quorum" + detail, fix};
-}
-
-// Each operator first records the drain and then asks the others. So of two drains at once, at least one sees
-// the other and is taken back.
-void record_drain(Change& change, const std::string& id, const std::string& reason) {
-    change.session.refresh();
-    const auto before = change.report(id);
-    const bool was_drained = is_drained(change.session.member(id));
-    const auto marked =
-        text::concat(text::cut(reason, longest_pause_reason - paused_before.size()), paused_before);
-    if (!was_drained) send_pause(change, id, before.paused ? marked : reason, true);
-    change.wait(id, [](const Report& report) { return report.paused; }, "is not paused");
-    if (change.forced()) return;
-    settle_logs(change, id);
-    auto obstacle = needed_for_quorum(change.cluster(), id);
-    if (!obstacle && change.report(id).leader)
-        obstacle = Obstacle{id + " has become the leader meanwhile", command_for("drain", id)};
-    if (!obstacle) return;
-    if (!before.paused) {
-        resume_member(change, id);
-    } else if (!was_drained) {
-        send_pause(change, id, before.pause ? before.pause->reason : "", false);
-    }
-    throw CommandError{"do not stop " + id + ": " + obstacle->reason, obstacle->fix};
-}
-
-// The operator may stop the member as soon as the command has ended. The others must know of the drain by then,
-// or they would raise an alarm.
-void announce_drain(Change& change, const std::string& id) {
-    const auto has_yet_to_hear = [&](const Member& other) {
-        return other.listed && other.id != id && knows_of_drain(other, id) == false &&
-               std::ranges::count(other.report->peers.unknown, id) == 0;
-    };
-    change.settle([&] {
-        return !change.session.member(id).report.value_or(Report{}).peers.drained ||
-               std::ranges::none_of(change.cluster().members, has_yet_to_hear);
-    });
-}
-
-// Such a leader may get healthy only by new blocks, and while it is paused it neither repairs nor starts its
-// node.
-bool keeps_chain_stopped(const Cluster& cluster, const Member& member) {
-    const auto& report = member.report;
-    return report && report->leader && report->health == Health::unhealthy && report->sequencing == false &&
-           report->not_ready.text.empty() && report->node_blocker.text.empty() && !cluster.forked(member) &&
-           active_sequencers(cluster).empty();
-}
-
-// A transfer would leave that block unpublished. The leader ends its own wait after 8 s.
-void await_only_copy(Change& change) {
-    const auto spares = [&] {
-        const auto* leader = change.cluster().leader();
-        return leader != nullptr && leader->report->spares_only_copy;
-    };
-    if (change.forced() || !spares()) return;
-    change.note("The command has waited for the engine of " + change.leader() +
-                ", because no other node had its newest block.");
-    change.settle([&] { return !spares(); }, std::chrono::seconds{10});
-}
-
-void plan_draining(Change& change) {
-    const auto id = change.session.chosen_id();
-    await_only_copy(change);
-    settle_logs(change, id);
-    const auto leader = change.leader();
-    const auto report = change.report(id);
-    if (change.context.value("--to") == id)
-        throw CommandError{"--to names the member to be drained", {}, exit_usage};
-    const auto reason = change.context.has("--reason") ? change.context.value("--reason") : "maintenance";
-    if (reason.size() > longest_pause_reason || reason != cluster_view::printable(reason))
-        throw CommandError{"--reason is one line of at most " + std::to_string(longest_pause_reason) + " bytes",
-                           {},
-                           exit_usage};
-    if (report.overridden) change.refuse(id + " is overridden", command_for("override off", id));
-    if (const auto obstacle = needed_for_quorum(change.cluster(), id))
-        change.refuse(obstacle->reason, obstacle->fix);
-    if (id == leader) plan_transfer(change, change.context.value("--to"));
-    const bool recorded = report.paused && (!report.pause || report.pause->drained);
-    if (!recorded || id == leader)
-        change.step("pause " + id + ", and check that the others are still a majority", [&change, id, reason] {
-            record_drain(change, id, reason);
-            announce_drain(change, id);
-        });
-    change.goal(id + " is drained and can be stopped. Afterwards: " + command_for("undrain", id));
-}
-
-// The operator of a whole host does not know why each chain's member is paused. Returns whether it stays so.
-bool plan_keeping_pause(Change& change, const std::string& id) {
-    const auto report = change.report(id);
-    const bool drained = is_drained(change.session.member(id));
-    if (!report.paused || (drained && !report.pause.value_or(report::Pause{}).reason.ends_with(paused_before)))
-        return false;
-    if (drained)
-        change.step("end the drain of " + id + ", and keep its pause",
-                    [&change, id] { send_pause(change, id, "paused before a drain", false); });
-    change.goal(id + " stays paused, because no drain has paused it.");
-    return true;
+    change.goal(selection.responding.empty() ? "No member is resumed." : selection.are("resumed"));
 }
 
 void note_higher_priority(Change& change, const std::string& target) {
@@ -281,27 +139,49 @@ void note_higher_priority(Change& change, const std::string& target) {
 
 }  // namespace
 
-void send_pause(Change& change, const std::string& id, const std::string& reason, bool drain) {
-    call_pause(change, id, json::Object{}.add("reason", reason).add("drain", drain));
+// In a cluster that stands by, only the pauses keep a sequencer from starting, because any member may be
+// elected. The leader's own check is not enough: op-conductor has none, and it misses slow chains.
+void check_end_of_standby(Change& change) {
+    const auto& cluster = change.cluster();
+    const auto* leader = cluster.leader();
+    const bool may_start = leader != nullptr ? leader->report->paused : cluster.electors() >= cluster.quorum();
+    if (!may_start || !active_sequencers(cluster).empty()) return;
+    check_override_blocks(change);
+    check_no_outside_sequencer(change);
 }
 
-bool needs_pause(const Member& member) {
-    const auto& report = *member.report;
-    return !report.paused || (member.conductord && (!report.pause || report.pause->kept == false));
+void check_resume(Change& change, const Member& member) {
+    if (awaits_promotion(member))
+        change.refuse("bootstrap has not finished adding " + member.id, "conductorctl bootstrap");
+    if (change.cluster().leaders().size() > 1)
+        change.refuse("several members report that they lead, and each would start its sequencer",
+                      "conductorctl status");
+    if (member.report && member.report->overridden && member.report->sequencing == true &&
+        !member.report->leader)
+        change.refuse(member.id + " produces blocks under an override, and its conductor would stop them",
+                      command_for("override off", member.id));
 }
 
-void resume_member(Change& change, const std::string& id) {
-    if (!change.session.member(id).report && change.forced()) return change.note(id + " may still be paused.");
-    change.session.command(id, "conductor_resume");
-    change.wait(id, [](const Report& report) { return !report.paused; }, "is still paused");
-}
-
-void plan_pause(Change& change, const std::string& id) {
-    change.step("pause " + id, [&change, id] { pause_member(change, id); });
-}
-
-void plan_resume(Change& change, const std::string& id) {
-    change.step("resume " + id, [&change, id] { resume_member(change, id); });
+// A transfer would leave that block unpublished. The leader itself notices that only after two seconds, and
+// ends its own wait after eight.
+void await_only_copy(Change& change, const std::string& id) {
+    const auto has_only_copy = [&] {
+        const auto* leader = change.cluster().leader();
+        if (leader == nullptr || leader->id != id) return false;
+        const auto& own = *leader->report;
+        const auto has_it = [&](const Member& member) {
+            return member.report && member.report->head &&
+                   member.report->head->number >= own.stored_head->number;
+        };
+        const bool engine_away = leader->conductord && own.sequencing == true && !own.head && own.stored_head;
+        return own.spares_only_copy || (engine_away && std::ranges::none_of(change.cluster().members, has_it));
+    };
+    if (!has_only_copy()) return;
+    if (change.forced() || change.context.has("--dry-run"))
+        return change.note("A transfer now leaves the newest block unpublished, because no other node has it.");
+    change.note("The command has waited for the engine of " + id +
+                ", because no other node had its newest block.");
+    change.settle([&] { return !has_only_copy(); }, std::chrono::seconds{10});
 }
 
 // A new leader knows no lag yet, and that of a distant member varies.
@@ -429,8 +309,13 @@ std::string plan_transfer(Change& change, std::string target) {
 }
 
 int transfer(const Context& context) {
-    return Change{context}.run([](Change& change) {
-        await_only_copy(change);
+    std::string awaited;
+    return Change{context}.run([&](Change& change) {
+        if (awaited.empty()) awaited = change.leader();
+        await_only_copy(change, awaited);
+        // A failover meanwhile has done what the operator wanted.
+        if (const auto leader = change.leader(); leader != awaited && !change.context.has("--to"))
+            return change.goal(leader + " leads.");
         const auto target = plan_transfer(change, change.context.value("--to"));
         if (change.session.member(target).takes_calls()) note_higher_priority(change, target);
         change.goal(target + " leads.");
@@ -443,41 +328,6 @@ int pause_members(const Context& context) {
 
 int resume_members(const Context& context) {
     return Change{context}.run(plan_resuming);
-}
-
-int drain(const Context& context) {
-    return Change{context}.run(plan_draining);
-}
-
-int undrain(const Context& context) {
-    Change undraining{context};
-    // The only known address may be that of the daemon which is just starting.
-    undraining.settle([&] { return std::ranges::any_of(undraining.cluster().members, &Member::takes_calls); });
-    // After a reboot the member may still be starting, and only its report says who has paused it.
-    if (context.has("--all-networks") && !context.has("--dry-run"))
-        undraining.settle(
-            [&] {
-                const auto* own = undraining.cluster().find(undraining.session.chosen_id());
-                return own != nullptr && own->report;
-            },
-            context.duration("--wait"));
-    return undraining.run([](Change& change) {
-        const auto member = change.session.member(change.session.chosen_id());  // the reports are replaced
-        change.goal(member.id + " is in service.");
-        if (member.starting()) (void)change.report(member.id);
-        if (change.context.has("--all-networks") && plan_keeping_pause(change, member.id)) return;
-        if (member.report && member.report->overridden)
-            change.refuse(member.id + " is overridden", command_for("override off", member.id));
-        if (member.report && !member.report->paused && !member.report->own_override.ended &&
-            !unfit(change.cluster(), member) && missing_log(change.cluster(), member).empty())
-            return;
-        check_end_of_standby(change);
-        check_resume(change, member);
-        if (change.forced()) (void)change.report(member.id);
-        if (!keeps_chain_stopped(change.cluster(), member)) plan_wait_until_fit(change, member.id);
-        plan_resume(change, member.id);
-        if (member.report && member.report->leader) plan_wait_for_blocks(change);
-    });
 }
 
 }  // namespace conductor::conductorctl

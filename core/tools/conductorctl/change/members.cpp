@@ -173,6 +173,9 @@ bool awaits_resume(const Report& report) {
 
 void plan_join_steps(Change& change, const WantedMember& wanted, bool list_it, bool promote) {
     const auto& id = wanted.id;
+    if (wanted.pause_first)
+        change.step("pause " + id + ", because the other voters are paused",
+                    [&change, id] { send_pause(change, id, halted_pause_reason, false); });
     if (list_it)
         change.step("add " + id + " at " + wanted.address + " as nonvoter",
                     [&change, wanted] { edit_for(change, wanted, Edit::add_nonvoter); });
@@ -197,7 +200,14 @@ WantedMember joining_member(Change& change, const std::string& id, const std::st
             " to peers.rpc on all members. Otherwise neither they nor this tool may find its conductor.");
     const bool leader_paused = change.report(change.leader()).paused;
     if (leader_paused) change.note("The leader is paused, so " + id + " is not resumed.");
-    return {id, address, voter, !leader_paused};
+    // A paused leader would hand over to a voter that is not paused, and that one would start the chain.
+    const auto* row = change.cluster().find(id);
+    const bool could_start = row != nullptr && row->report && !row->report->paused;
+    return {.id = id,
+            .address = address,
+            .voter = voter,
+            .resume = !leader_paused,
+            .pause_first = could_start && responding_voters_are_paused(change.cluster(), id)};
 }
 
 Member listed_member(const Change& change, const std::string& id) {
@@ -206,11 +216,15 @@ Member listed_member(const Change& change, const std::string& id) {
     return member;
 }
 
+struct Replacement {
+    std::string old_id;
+    std::string id;
+    std::string address;
+};
+
 // A replacement in place removes the old member first. If it was interrupted, the number of voters is even.
-bool plan_rest_of_replacement(Change& change) {
-    const auto old_id = change.context.value("OLD");
-    const auto id = change.context.value("NEW");
-    const auto address = change.context.value("RAFT_ADDRESS");
+bool plan_rest_of_replacement(Change& change, const Replacement& replacement) {
+    const auto& [old_id, id, address] = replacement;
     const auto* old = change.cluster().find(old_id);
     const auto* joining = change.cluster().find(id);
     const bool voter_missing = change.cluster().voters() % 2 == 0;
@@ -231,11 +245,10 @@ bool plan_rest_of_replacement(Change& change) {
     return true;
 }
 
-void plan_replacement(Change& change) {
-    if (plan_rest_of_replacement(change)) return;
-    const auto old = listed_member(change, change.context.value("OLD"));
-    auto wanted =
-        joining_member(change, change.context.value("NEW"), change.context.value("RAFT_ADDRESS"), old.voter);
+void plan_replacement(Change& change, const Replacement& replacement) {
+    if (plan_rest_of_replacement(change, replacement)) return;
+    const auto old = listed_member(change, replacement.old_id);
+    auto wanted = joining_member(change, replacement.id, replacement.address, old.voter);
     wanted.must_be_fit = old.voter && wanted.resume;
     change.goal(wanted.id + " has replaced " + old.id + "." +
                 (wanted.address == old.address ? "" : disable_it));
@@ -257,6 +270,47 @@ void plan_replacement(Change& change) {
     plan_join(change, wanted);
     plan_leave(change, old.id, Edit::remove, wanted.voter && !votes_already ? 1 : 0);
     change.note("Afterwards stop " + old.id + ", and update peers.rpc and the cluster file.");
+}
+
+// A wrong peers.rpc looks like a replacement. So does a host that only reboots.
+void check_member_is_gone(Change& change, const Member& old) {
+    constexpr std::int64_t least_silence_ms = 60'000;
+    const auto& leader = change.session.member(change.leader());
+    const auto age = change.cluster().raft_contact(old).age_ms;
+    const auto* fix = "If it is to leave, name it: conductorctl member replace OLD NEW RAFT_ADDRESS";
+    if (!leader.conductord) change.refuse(leader.id + " does not tell when it has heard " + old.id, fix);
+    if (old.id == leader.id || (age && *age < least_silence_ms))
+        change.refuse("the leader has heard " + old.id + " within the last minute", fix);
+}
+
+void plan_replacement_by_local_member(Change& change) {
+    const auto local = change.context.local_daemon();
+    const auto& id = local.settings.raft.server_id;
+    const auto address = change.report(id).address;
+    (void)change.leader();
+    std::vector<std::string> gone;
+    for (const auto& member : change.cluster().members)
+        if (member.listed && member.id != id &&
+            std::ranges::none_of(local.settings.peers.rpc,
+                                 [&](const auto& peer) { return peer.id == member.id; }))
+            gone.push_back(member.id);
+    const auto own = change.session.member(id);
+    const bool voter_missing = change.cluster().voters() % 2 == 0;
+    const auto* fix = "List all members but the old one in the peers.rpc of this host.";
+    if (gone.empty() && own.listed && (own.voter || !voter_missing)) return change.goal(id + " is a member.");
+    // At the same address the old member is removed first, so an interrupted run may have left a gap.
+    if (gone.empty() && voter_missing) {
+        auto wanted = joining_member(change, id, address, true);
+        wanted.must_be_fit = wanted.resume;
+        plan_join(change, wanted);
+        return change.goal(id + " is a voter.");
+    }
+    if (gone.size() != 1)
+        throw CommandError{"refused: the local peers.rpc lacks " +
+                               (gone.empty() ? "no member" : text::join(gone, " and ")) + ", instead of one",
+                           fix};
+    check_member_is_gone(change, change.session.member(gone.front()));
+    plan_replacement(change, {gone.front(), id, address});
 }
 
 void check_remaining_majority(Change& change, const std::string& id, std::size_t added_voters) {
@@ -395,7 +449,14 @@ int member_remove(const Context& context) {
 }
 
 int member_replace(const Context& context) {
-    return Change{context}.run(plan_replacement);
+    Change replacing{context};
+    if (context.has("--all-networks")) {
+        replacing.session.include_local_peers();
+        return replacing.run(plan_replacement_by_local_member);
+    }
+    return replacing.run([&](Change& change) {
+        plan_replacement(change, {context.value("OLD"), context.value("NEW"), context.value("RAFT_ADDRESS")});
+    });
 }
 
 }  // namespace conductor::conductorctl

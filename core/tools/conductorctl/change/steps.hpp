@@ -4,6 +4,7 @@
 
 #include <string>
 
+#include "core/conductor/report/pause_mark.hpp"
 #include "core/tools/conductorctl/change/change.hpp"
 #include "core/tools/conductorctl/change/checks.hpp"
 
@@ -29,16 +30,45 @@ void plan_end_of_joining(Change& change, const std::string& id);
 /// Makes a pause of `bootstrap` the operator's, so that no repetition ends it. Replaces the reports.
 void take_pause_over(Change& change, const std::string& id);
 
-// leadership.cpp
+// pauses.cpp
 
-inline constexpr std::size_t longest_pause_reason = 200;
+using report::longest_pause_reason;
+inline constexpr const char* halted_pause_reason = "the other voters were paused when it joined";
 
-void resume_member(Change& change, const std::string& id);
-void send_pause(Change& change, const std::string& id, const std::string& reason, bool drain);
-/// The member, which must have a report, is not paused, or a restart could end its pause.
+/// Its whole host is drained.
+[[nodiscard]] bool has_hold(const Member& member);
+/// It runs 0.14, which does not tell a hold from the drain of one member.
+[[nodiscard]] bool is_held_by_guess(const Member& member);
+/// Its pause, apart from a hold.
+[[nodiscard]] std::optional<report::OwnPause> own_pause_of(const Member& member);
+[[nodiscard]] bool has_own_drain(const Member& member);
+[[nodiscard]] bool is_unsaved(const Member& member);
+/// The member, which must have a report, has no pause of its own, or a restart could end that.
 [[nodiscard]] bool needs_pause(const Member& member);
+/// Every voter is known to be paused, and no sequencer is active.
+[[nodiscard]] bool is_halted(const Cluster& cluster);
+/// Each voter that responds is paused, and at least one of them not only by a drain.
+[[nodiscard]] bool responding_voters_are_paused(const Cluster& cluster, const std::string& except = {});
+/// Returns false if the member does not know the argument, and throws after any other failure.
+bool call_if_understood(Change& change, const std::string& id, const std::string& method,
+                        const json::Object& argument);
+void send_pause(Change& change, const std::string& id, const std::string& reason, bool drain);
+void pause_member(Change& change, const std::string& id);
+/// Gives the daemon a few seconds to save its pause. Replaces the reports.
+[[nodiscard]] std::optional<Obstacle> unsaved_pause(Change& change, const std::string& id);
+/// Also ends a hold.
+void resume_member(Change& change, const std::string& id);
+void end_own_pause(Change& change, const std::string& id);
 void plan_pause(Change& change, const std::string& id);
 void plan_resume(Change& change, const std::string& id);
+
+// leadership.cpp
+
+void check_end_of_standby(Change& change);
+void check_resume(Change& change, const Member& member);
+/// Waits while that member leads, its engine is away, and no other node has its newest block. Replaces the
+/// reports.
+void await_only_copy(Change& change, const std::string& id);
 /// Gives the logs of the voters, except that of `leaving`, a few seconds to catch up. Replaces the reports.
 void settle_logs(Change& change, const std::string& leaving = {});
 void plan_wait_until_fit(Change& change, const std::string& id);
@@ -125,6 +155,7 @@ struct WantedMember {
     bool resume{true};
     bool must_be_fit{false};  ///< before it is promoted
     bool shared{false};       ///< other operators may be making the same changes
+    bool pause_first{false};  ///< it must not be able to lead
 };
 /// Adds the member, corrects its address or promotes it, as far as needed.
 void plan_join(Change& change, const WantedMember& wanted);

@@ -39,7 +39,7 @@ std::vector<Command> inspect_commands() {
          "Show every member, the problems and their fixes",
          "Exits with 0 if there is no problem, 3 if there is one, and 4 if no member leads. With a cluster "
          "file of several networks, or on a host with only instances, prints one line for each, and exits with "
-         "the worst code.",
+         "the worst code. So does --all-networks.",
          {flag_option("--watch", "Redraw until interrupted.", "-w"),
           {"--interval", Value::duration, "TIME", "Time between two redraws.", Count::optional, "1s"}}},
         {"health",
@@ -71,7 +71,7 @@ std::vector<Command> inspect_commands() {
         {"doctor", run_doctor, "Check ports, clocks, disks, settings and networks",
          "Every member tests its connections to the others, its disk, its certificates, and the network of its "
          "node and engine. Clocks, versions and settings are compared. Each problem comes with its fix. "
-         "Changes nothing."},
+         "Changes nothing. --all-networks checks every chain of this host."},
         {"monitor",
          run_monitor,
          "Serve the state of all conductors to Prometheus",
@@ -108,7 +108,7 @@ std::vector<Command> everyday_commands() {
          drain,
          "Prepare a member for a restart or for maintenance",
          "Transfers leadership away and pauses the member. Refuses if the other voters do not form a majority "
-         "without it.",
+         "without it. --all-networks drains every running chain of this host, or none.",
          {optional_id(),
           to,
           {"--reason", Value::text, "TEXT",
@@ -117,7 +117,9 @@ std::vector<Command> everyday_commands() {
         {"undrain",
          undrain,
          "Put a member back into service",
-         "Waits until the member responds, is healthy and has caught up, then resumes it.",
+         "Waits until the member responds, is healthy and has caught up, then resumes it. --all-networks ends "
+         "the drain "
+         "of this host, and leaves every other pause as it is.",
          {optional_id()},
          is_change},
         {"rollup-boost-mode",
@@ -190,7 +192,8 @@ std::vector<Command> member_commands() {
          member_replace,
          "Replace a member while blocks are produced",
          "Adds the new member, waits until it could take over, and then removes the old one. If both have the "
-         "same id or address, the old one is removed first.",
+         "same id or address, the old one is removed first. On a new host, --all-networks needs no arguments: "
+         "in each chain the local member replaces the silent one that the local peers.rpc lacks.",
          {required_argument("OLD", Value::member, "The id of the old member."),
           required_argument("NEW", Value::member, "The id of the new member."), address, rpc, version},
          is_change},
@@ -290,14 +293,19 @@ std::vector<Command> host_commands() {
     const auto name = required_argument("NAME", Value::text, "The chain's name, as in conductord@NAME.");
     return {
         {"check", check_configuration, "Check the configuration as the service will read it",
-         "Runs conductord --check-config with the user, the files and the variables of the service. Also names "
-         "a port or a node that another chain of this host has. Exits with 1 after a mistake."},
+         "Runs the service's ExecStart= as a check, which starts nothing and cannot write to the data. Also "
+         "names "
+         "a port or a node that another chain of this host has. Exits with 1 after a mistake. --all-networks "
+         "checks every chain that runs or is enabled."},
         {"instance create",
          instance_create,
          "Prepare the service of a further chain",
          "Makes its user, its directories and its files, and says what is left to edit. Gives an existing "
          "instance a user of its own, if it is stopped and would start as that user. A repeat changes nothing.",
-         {name}},
+         {name,
+          {"--from", Value::file, "DIR",
+           "Check and install the member's files from this folder, or from a backup, and reload the service."},
+          flag_option("--drop-old", "With --from: end a rotation, and drop the old tokens and the old CA.")}},
         {"instance remove",
          instance_remove,
          "Delete the Raft log, keys and settings of a stopped instance",
@@ -421,8 +429,10 @@ const std::vector<Parameter>& global_options() {
          "The chain: a network of the cluster file, or the service conductord@NAME on this host.",
          Count::optional, "", "CONDUCTORCTL_NETWORK"},
         flag_option("--all-networks",
-                    "For status, doctor, check, drain and undrain: every chain of this host. For status and "
-                    "doctor with a cluster file: all its networks."),
+                    "For status, doctor, check, drain, undrain and member replace: every chain of this host. "
+                    "For status and doctor with a cluster file: all its networks."),
+        {"--except", Value::text, "NAME", "With --all-networks: leave this chain out. May be repeated.",
+         Count::any},
         {"--cert", Value::file, "FILE",
          "PEM file of the CA certificates for https and for the members' TLS. Replaces cert_path and the local "
          "tls.ca.",

@@ -67,6 +67,7 @@ ChainRuns chains_of_host(const Context& context) {
     ChainRuns runs;
     for (const auto& chain : local_chains()) {
         auto& own = runs.emplace_back(context, chain.name()).context;
+        runs.back().local = std::make_shared<const LocalChain>(chain);
         // Each chain has its credentials here, and must not get those of another.
         for (const auto* option : credential_options) own.values.erase(option);
         own.address_options.clear();
@@ -85,7 +86,9 @@ ChainRuns all_networks(const Context& context) {
                 {},
                 exit_usage};
     };
-    std::ranges::for_each(std::array{"--network", "--rpc", "--env-file", "--config", "ID", "--to"}, refuse);
+    std::ranges::for_each(std::array{"--network", "--rpc", "--env-file", "--config", "ID", "--to", "OLD",
+                                     "--member-rpc", "--if-version"},
+                          refuse);
     if (!of_file) {
         refuse("--cluster");
         std::ranges::for_each(credential_options, refuse);
@@ -93,10 +96,17 @@ ChainRuns all_networks(const Context& context) {
     auto runs = of_file ? chains_of_file(context) : chains_of_host(context);
     if (runs.empty() && of_file)
         throw CommandError{cluster_file_path(context) + " has no table [networks.NAME]", {}, exit_usage};
-    if (runs.empty())
+    if (runs.empty() && known_chains().empty())
         throw CommandError{
             std::string{"this user finds no configured chain in "} + config::packaged_configuration,
             "Run the command with sudo on a member's host."};
+    // The same command may run on hosts that lack that chain.
+    for (const auto& name : context.list("--except"))
+        if (runs.remove_if([&](const ChainRun& run) { return run.name == name; }) == 0)
+            context.warn("--except " + name + " names no chain that runs or is enabled");
+    const bool may_be_none = context.command == "drain" || context.command == "undrain";
+    if (runs.empty() && !may_be_none)
+        throw CommandError{"no chain is left that runs or is enabled", "Name a chain with --network NAME."};
     return runs;
 }
 

@@ -14,6 +14,7 @@
 #include "core/lib/base/text.hpp"
 #include "core/lib/runtime/clock.hpp"
 #include "core/raft/transport/dial.hpp"
+#include "core/tools/conductorctl/host/service.hpp"
 #include "core/tools/local_daemon/local_daemon.hpp"
 
 namespace conductor::conductorctl {
@@ -79,8 +80,14 @@ public:
         if (context.has("--config")) environment["OP_CONDUCTOR_CONFIG"] = context.value("--config");
         if (const auto problem = named_file_problem(context); !problem.empty())
             throw CommandError{problem, {}, exit_usage};
-        auto local = config::find_local_daemon(std::move(environment), config::disk_files(),
-                                               context.value("--env-file"));
+        // A drop-in or a script may set what the file lacks.
+        const auto chain = context.packaged_chain();
+        const bool asks_systemd = ::geteuid() == 0 && context.value("--env-file") == chain.env_file() &&
+                                  std::filesystem::exists(chain.configuration());
+        const auto unit = asks_systemd ? unit_state(chain) : std::nullopt;
+        auto local =
+            config::find_local_daemon(std::move(environment), config::disk_files(), context.value("--env-file"),
+                                      variables_of(unit.value_or(UnitState{})));
         // The packaged files are closed to ordinary users. An error names them if no conductor responds.
         for (const auto& problem : local.problems)
             if (!cluster_view::read_error(problem).file_closed) context.warn(problem);

@@ -113,6 +113,23 @@ void check_user(const config::PackagedChain& chain, std::vector<Finding>& findin
                         "Drain the member, stop the service, and run: " + command});
 }
 
+void check_unit(const Context& context, std::vector<Finding>& findings) {
+    const auto chain = context.packaged_chain();
+    const bool is_local = !context.has("--rpc") && context.value("--env-file") == chain.env_file();
+    const auto unit = is_local ? unit_state(chain) : std::nullopt;
+    if (!unit || !unit->runs) return;
+    if (!unit->enabled)
+        findings.push_back(
+            {"settings", "", Grade::warning,
+             chain.unit() + " runs on this host, but is not enabled, so a reboot ends it for good.",
+             "sudo systemctl enable " + chain.unit()});
+    if (sees_old_folder(chain, *unit))
+        findings.push_back(
+            {"settings", "", Grade::error,
+             "The folder " + chain.configuration() + " was replaced, and the daemon still uses the old files.",
+             "Drain the member, and run: sudo systemctl restart " + chain.unit()});
+}
+
 std::string grade_name(Grade grade) {
     return std::array{"ok", "skipped", "warning", "error"}.at(static_cast<std::size_t>(grade));
 }
@@ -179,6 +196,7 @@ int run_doctor(const Context& context) {
     auto findings = doctor::examine(session.cluster(), problems_of(session), doctor::collect(session, timeout),
                                     context.packaged_chain());
     doctor::check_user(context.packaged_chain(), findings);
+    doctor::check_unit(context, findings);
     (context.json() ? doctor::print_as_json : doctor::print_as_text)(context, findings);
     if (status_code(session) == exit_no_leader) return exit_no_leader;
     return std::ranges::any_of(findings, doctor::is_problem) ? exit_degraded : exit_ok;

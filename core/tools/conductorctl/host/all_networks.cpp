@@ -1,11 +1,12 @@
-// `--all-networks`: `doctor`, `check`, `drain` and `undrain` run as for one chain, and this file joins what
-// they print.
+// `--all-networks`: each command runs as for one chain, and this file joins what they print.
+#include <map>
 #include <ostream>
 
 #include "core/lib/base/json_view.hpp"
 #include "core/lib/base/text.hpp"
 #include "core/tools/conductorctl/cluster/chain_runs.hpp"
 #include "core/tools/conductorctl/commands.hpp"
+#include "core/tools/conductorctl/host/local_chains.hpp"
 #include "core/tools/conductorctl/show/status.hpp"
 
 namespace conductor::conductorctl {
@@ -42,6 +43,7 @@ std::string change_text(const ChainRun& run) {
         out += "  Note: " + cluster_view::printable(note.string().value_or("")) + '\n';
     const auto goal = run.context.ready_to_paste(text_at("goal")) + '\n';
     if (text_at("result") == "unchanged") out += "  Nothing to do: " + goal;
+    if (text_at("result") == "taken back") out += "  The drain was taken back.\n";
     if (text_at("result") == "done") out += "  Done: " + goal;
     return text_at("result") == "failed" ? out + failure_text(text_at("error"), text_at("fix")) : out;
 }
@@ -77,29 +79,102 @@ int inspect_all(const Context& context, OneChain command) {
     return conclude(context, runs, false, code, code == exit_ok ? "No chain has a problem.\n" : "");
 }
 
-// A host is drained in order to stop it, which is of no use while one chain needs it. But a chain that cannot
-// be undrained must not keep the others without their standby.
-int change_all(const Context& context, OneChain command, bool all_or_none) {
-    auto runs = all_networks(context);
-    const auto run_all = [&](bool dry) {
-        return run_on_each(context, runs,
-                           [&](ChainRun& run) {
-                               run.context.format = Format::json;
-                               run.context.values["--yes"] = {};
-                               run.context.values.erase("--dry-run");
-                               if (dry) run.context.values["--dry-run"] = {};
-                               return command(run.context);
-                           })
-            .code;
+using OneRun = std::function<int(ChainRun&)>;
+
+int run_changes(const Context& context, ChainRuns& runs, const OneRun& command, bool dry) {
+    const auto run_one = [&](ChainRun& run) {
+        run.context.format = Format::json;
+        run.context.values["--yes"] = {};
+        run.context.values.erase("--dry-run");
+        if (dry) run.context.values["--dry-run"] = {};
+        const auto& chain = *run.local;
+        if (chain.unit && !chain.unit->runs)
+            throw CommandError{chain.place.unit() + " is enabled, but does not run",
+                               "sudo systemctl start " + chain.place.unit()};
+        // The default port may be that of another chain.
+        if (chain.daemon.settings.raft.server_id.empty())
+            throw CommandError{"the member of " + chain.place.unit() +
+                               " is unknown, because neither its files " +
+                               "nor its variables have raft.server.id"};
+        return command(run);
     };
-    if (const auto code = run_all(true); context.has("--dry-run") || (all_or_none && code != exit_ok))
-        return conclude(context, runs, true, code, "Nothing was changed.\n");
+    return runs.empty() ? exit_ok : run_on_each(context, runs, run_one).code;
+}
+
+void confirm_plan(const Context& context, const ChainRuns& runs) {
     const auto plan = "Plan:\n\n" + text_of(runs, true);
     if (!context.json()) context.out << plan << std::flush;
     context.confirm(context.json() ? plan : "", "");
-    const auto code = run_all(false);
+}
+
+// A chain that cannot be changed must not keep the others without their standby.
+int change_each(const Context& context, OneChain command) {
+    auto runs = all_networks(context);
+    const auto run_one = [&](ChainRun& run) { return command(run.context); };
+    if (const auto code = run_changes(context, runs, run_one, true); context.has("--dry-run"))
+        return conclude(context, runs, true, code, "Nothing was changed.\n");
+    confirm_plan(context, runs);
+    const auto code = run_changes(context, runs, run_one, false);
     return conclude(context, runs, true, code,
                     code == exit_ok ? "Done on every chain.\n" : "Repeat the command to complete it.\n");
+}
+
+ChainRuns running_chains(const Context& context) {
+    auto runs = all_networks(context);
+    runs.remove_if([&](const ChainRun& run) {
+        const auto unit = run.local->unit.value_or(UnitState{true, true});
+        const auto name = run.local->place.unit();
+        if (!unit.runs)
+            context.warn(name + " is stopped and has nothing to drain, but it returns after a reboot");
+        if (!unit.enabled) context.warn(name + " is not enabled, so it does not return after a reboot");
+        return !unit.runs;
+    });
+    return runs;
+}
+
+std::string advice_to_leave_out(const ChainRuns& runs) {
+    std::string flags;
+    for (const auto& run : runs)
+        if (run.code != exit_ok) flags += " --except " + cluster_view::shell_word(run.name);
+    return flags.empty() ? ""
+                         : "To stop this host in any case, which may halt those chains, add:" + flags + '\n';
+}
+
+/// Returns the chains on which that has failed.
+std::vector<std::string> take_holds_back(const Context& context, ChainRuns& runs,
+                                         const std::map<std::string, bool>& added) {
+    ChainRuns undone;
+    for (auto& run : runs) {
+        if (!added.at(run.name)) continue;
+        undone.emplace_back(run.context, run.name).local = run.local;
+        if (run.code == exit_ok) run.out.str(R"({"result":"taken back"})");
+    }
+    run_changes(context, undone, [](ChainRun& run) { return take_hold_back(run.context); }, false);
+    std::vector<std::string> failed;
+    for (const auto& run : undone)
+        if (run.code != exit_ok) failed.push_back(run.name);
+    return failed;
+}
+
+// A host is drained in order to stop it, which is of no use while one chain needs it. Two hosts that are half
+// drained would also keep each other from finishing.
+int drain_host(const Context& context) {
+    auto runs = running_chains(context);
+    std::map<std::string, bool> added;
+    for (const auto& run : runs) added[run.name] = false;
+    const auto run_one = [&](ChainRun& run) { return add_hold(run.context, added.at(run.name)); };
+    if (const auto code = run_changes(context, runs, run_one, true);
+        context.has("--dry-run") || code != exit_ok)
+        return conclude(context, runs, true, code, "Nothing was changed.\n" + advice_to_leave_out(runs));
+    confirm_plan(context, runs);
+    const auto code = run_changes(context, runs, run_one, false);
+    if (code == exit_ok)
+        return conclude(context, runs, true, code,
+                        "Done on every chain. Afterwards: conductorctl undrain --all-networks\n");
+    if (const auto left = take_holds_back(context, runs, added); !left.empty())
+        context.warn(text::join(left) +
+                     " could not be undrained again; run: conductorctl undrain --all-networks");
+    return conclude(context, runs, true, code, "Do not stop this host.\n" + advice_to_leave_out(runs));
 }
 
 }  // namespace
@@ -108,9 +183,11 @@ int run_on_all_networks(const Context& context) {
     if (context.command == "status") return show_status(context);
     if (context.command == "doctor") return inspect_all(context, run_doctor);
     if (context.command == "check") return inspect_all(context, check_configuration);
-    if (context.command == "drain") return change_all(context, drain, true);
-    if (context.command == "undrain") return change_all(context, undrain, false);
-    throw CommandError{"--all-networks is for status, doctor, check, drain and undrain", {}, exit_usage};
+    if (context.command == "drain") return drain_host(context);
+    if (context.command == "undrain") return change_each(context, undrain);
+    if (context.command == "member replace") return change_each(context, member_replace);
+    throw CommandError{
+        "--all-networks is for status, doctor, check, drain, undrain and member replace", {}, exit_usage};
 }
 
 }  // namespace conductor::conductorctl

@@ -13,9 +13,9 @@
 #include "core/plugin/process/account.hpp"
 #include "core/tools/conductorctl/change/local_directory.hpp"
 #include "core/tools/conductorctl/commands.hpp"
+#include "core/tools/conductorctl/host/installation.hpp"
 #include "core/tools/conductorctl/host/instance_user.hpp"
-#include "core/tools/conductorctl/host/local_chains.hpp"
-#include "core/tools/conductorctl/host/service.hpp"
+#include "core/tools/conductorctl/host/service_check.hpp"
 
 namespace conductor::conductorctl {
 namespace {
@@ -24,31 +24,38 @@ namespace fs = std::filesystem;
 
 config::PackagedChain named_instance(const Context& context) {
     config::PackagedChain place{context.value("NAME")};
-    if (!is_instance_name(place.instance))
+    if (!config::is_instance_name(place.instance))
         throw CommandError{go_quote(place.instance) + " cannot be the name of an instance",
                            "Use up to 200 letters, digits, dots, - and _. The names security, *.d and "
                            "conductord.* belong to the plain unit.",
                            exit_usage};
     require_root(context);
+    // cron's PATH lacks the programs that manage users.
+    const char* path = std::getenv("PATH");
+    ::setenv("PATH", text::concat(path != nullptr ? path : "/usr/bin:/bin", ":/usr/sbin:/sbin").c_str(), 1);
     return place;
 }
 
-bool contains(const fs::path& directory, const fs::path& path) {
-    return (fs::weakly_canonical(path) / "")
-        .string()
-        .starts_with((fs::weakly_canonical(directory) / "").string());
-}
-
-/// The unit of another chain that has its data there; empty if none has.
+/// The unit of another chain that has its data or its settings there; empty if none has.
 std::string neighbour_in(const fs::path& directory, const config::PackagedChain& place) {
-    if (contains(directory, config::packaged_storage)) return config::PackagedChain{}.unit();
-    for (const auto& other : neighbours_of(place))
-        if (contains(directory, other.data())) return other.place.unit();
+    if (lies_in(config::packaged_storage, directory) || lies_in(config::packaged_configuration, directory))
+        return config::PackagedChain{}.unit();
+    for (const auto& other : neighbours_of(place)) {
+        const auto& folder = other.place.configuration();
+        // The folders of all instances are below that of the plain unit. A link to a folder does not own it.
+        const bool has_folder =
+            !other.place.instance.empty() && !fs::is_symlink(fs::path{folder}.parent_path());
+        if (lies_in(other.data(), directory) || lies_in(folder, directory) ||
+            (has_folder && lies_in(directory, folder)))
+            return other.place.unit();
+    }
     return {};
 }
 
 void require_nothing_foreign(const LocalChain& chain) {
     const auto& place = chain.place;
+    if (const auto other = neighbour_in(place.configuration(), place); !other.empty())
+        throw CommandError{place.configuration() + " leads to the files of " + other, "Remove that link."};
     for (const auto& directory : {fs::path{place.storage()}, chain.storage()})
         if (const auto other = neighbour_in(directory, place); !other.empty())
             throw CommandError{directory.string() + " also has the data of " + other,
@@ -109,7 +116,7 @@ bool provide_files(const config::PackagedChain& place, const InstanceUser& user)
 void undo_unless_it_starts(const Context& context, const LocalChain& chain, const InstanceUser& user,
                            const std::vector<fs::path>& directories) {
     if (!chain.is_configured() || !systemd_runs()) return;
-    const auto result = check_as_service(chain.place, chain.storage());
+    const auto result = check_as_service(chain.place);
     if (result.succeeded) return;
     user.give_back(directories);
     context.err << result.output;
@@ -135,22 +142,25 @@ std::string next_steps(const LocalChain& chain) {
 std::vector<fs::path> belongings_of(const LocalChain& chain, const InstanceUser& user) {
     const auto& place = chain.place;
     std::vector<fs::path> paths{place.storage(), user.drop_ins().front(), user_drop_in(place).parent_path()};
-    if (!contains(place.storage(), chain.data()) && holds_store(chain.data())) paths.push_back(chain.data());
-    const auto network_of = [](const LocalChain& one) {
-        return text::lower(one.daemon.settings.values.text("network"));
-    };
-    if (const auto network = network_of(chain);
-        is_instance_name(network) && std::ranges::count(neighbours_of(place), network, network_of) == 0)
+    if (!lies_in(chain.data(), place.storage()) && holds_store(chain.data())) paths.push_back(chain.data());
+    if (const auto network = chain.network();
+        config::is_instance_name(network) && !neighbour_may_use_profile(place, network))
         paths.push_back(fs::path{config::packaged_profiles} / (network + ".toml"));
     paths.push_back(fs::path{place.configuration()}.parent_path());
-    std::erase_if(
-        paths, [&](const fs::path& path) { return !fs::exists(path) || !neighbour_in(path, place).empty(); });
-    return paths;
+    std::vector<fs::path> resolved;
+    for (const auto& path : paths) {
+        const bool is_link = fs::is_symlink(path);
+        const bool is_own = fs::exists(path) && neighbour_in(path, place).empty();
+        if (is_own && (!is_link || fs::is_directory(path))) resolved.push_back(fs::canonical(path));
+        if (is_link) resolved.push_back(path);
+    }
+    return resolved;
 }
 
 void delete_tree(const fs::path& path) {
-    // The directory itself may be a link or a mount point.
-    if (fs::is_directory(path)) run_program({"find", path / "", "-mindepth", "1", "-delete"});
+    // The directory itself may be a mount point.
+    if (!fs::is_symlink(path) && fs::is_directory(path))
+        run_program({"find", path / "", "-mindepth", "1", "-delete"});
     std::error_code error;
     if (fs::remove(path, error); error && error != std::errc::device_or_resource_busy)
         throw CommandError{"cannot delete " + path.string() + ": " + error.message()};
@@ -159,6 +169,36 @@ void delete_tree(const fs::path& path) {
 // systemd would give a running daemon's data to the new user at the next reload.
 void require_stopped(const config::PackagedChain& place, const std::string& fix) {
     if (service_runs(place)) throw CommandError{"refused: " + place.unit() + " is running", fix};
+}
+
+int print_installation(const Context& context, const LocalChain& chain, const InstanceUser& user,
+                       const std::string& result, const std::vector<std::string>& notes) {
+    const auto& unit = chain.place.unit();
+    if (context.json()) {
+        json::Object out;
+        out.add("result", result).add("unit", unit).add("user", user.name()).add("notes", notes);
+        context.out << out.text() << '\n';
+        return exit_ok;
+    }
+    for (const auto& note : notes) context.out << "Note: " << note << '\n';
+    context.out << unit << ": " << result << '\n';
+    if (result == "ready to start") context.out << "Start it: sudo systemctl enable --now " << unit << '\n';
+    if (result == "needs restart")
+        context.out << "Drain the member, and run: sudo systemctl restart " << unit << '\n';
+    return exit_ok;
+}
+
+// A second run and a mistyped name look the same.
+int print_absence(const Context& context, const config::PackagedChain& place) {
+    std::vector<std::string> names;
+    for (const auto& other : neighbours_of(place)) names.push_back(other.name());
+    json::Object out;
+    out.add("result", "unchanged").add("unit", place.unit()).add("deletes", json::Array{}).add("chains", names);
+    context.out << (context.json() ? out.text()
+                                   : "Nothing to do: this host has no instance " + go_quote(place.instance) +
+                                         (names.empty() ? "." : ". Its chains are " + text::join(names) + "."))
+                << '\n';
+    return exit_ok;
 }
 
 }  // namespace
@@ -170,15 +210,32 @@ int instance_create(const Context& context) {
     if (!had_user)
         require_stopped(
             place, "Drain its member, run `sudo systemctl stop " + place.unit() + "`, and repeat the command.");
-    require_nothing_foreign(chain);
+    if (context.has("--drop-old") && !context.has("--from"))
+        throw CommandError{"--drop-old needs --from", {}, exit_usage};
+    std::optional<ChainFiles> planned;
+    if (context.has("--from"))
+        planned = read_chain_folder(context.value("--from"), chain, context.has("--drop-old"));
+    const auto wanted = planned ? planned->applied_to(place) : chain;
+    require_nothing_foreign(wanted);
     ::umask(022);
     const InstanceUser user{place};
-    const std::vector<fs::path> directories{place.configuration(), place.storage(), chain.storage()};
-    bool changed = user.create();
+    const std::vector<fs::path> directories{place.configuration(), place.storage(), wanted.storage()};
+    const bool is_new = user.create();
+    bool changed = user.take(directories, is_new || !had_user) || is_new;
     changed |= provide_files(place, user);
-    changed |= user.take(directories);
     changed |= user.write_drop_ins();
     const LocalChain provided{place};
+    if (planned) {
+        const auto account = plugin::account_named(user.name()).value();
+        try {
+            check_staged(context, place, *planned, account);
+        } catch (const CommandError&) {
+            if (!had_user && chain.is_configured()) user.give_back(directories);
+            throw;
+        }
+        const auto result = install_files(context, place, *planned, account, changed);
+        return print_installation(context, provided, user, result, planned->notes);
+    }
     if (!had_user) undo_unless_it_starts(context, provided, user, directories);
 
     json::Object out;
@@ -193,8 +250,7 @@ int instance_create(const Context& context) {
 int instance_remove(const Context& context) {
     const LocalChain chain{named_instance(context)};
     const auto& place = chain.place;
-    if (!fs::exists(place.env_file()) && !has_own_user(place))
-        throw CommandError{"this host has no instance " + go_quote(place.instance), {}, exit_usage};
+    if (!fs::exists(place.env_file()) && !has_own_user(place)) return print_absence(context, place);
     require_stopped(place, "sudo systemctl stop " + place.unit());
     const InstanceUser user{place};
     std::vector<std::string> paths;

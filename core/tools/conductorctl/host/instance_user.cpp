@@ -1,6 +1,8 @@
 #include "core/tools/conductorctl/host/instance_user.hpp"
 
 #include <grp.h>
+#include <pwd.h>
+#include <sys/stat.h>
 
 #include <algorithm>
 #include <boost/crc.hpp>
@@ -30,13 +32,37 @@ std::string user_name_of(const std::string& instance) {
                         std::to_string(checksum.checksum()));
 }
 
+/// Returns a line for each change.
+std::string change_owner(const fs::path& directory, const std::string& from, const std::string& to) {
+    return run_program(
+        {"chown", "--recursive", "--no-dereference", "--changes", "--from=" + from, to, directory / ""});
+}
+
 bool hand_over(const std::vector<fs::path>& directories, const std::string& from, const std::string& to) {
     std::string changes;
     for (const auto& directory : directories)
         for (const std::string group : {"", ":"})
-            if (fs::exists(directory))
-                changes += run_program({"chown", "--recursive", "--no-dereference", "--changes",
-                                        text::concat("--from=", group, from), group + to, directory / ""});
+            if (fs::exists(directory)) changes += change_owner(directory, group + from, group + to);
+    return !changes.empty();
+}
+
+// A backup or a volume from an earlier host has the numbers of that host, which here have no name or that of
+// another account. The top of the tree shows them.
+bool adopt(const fs::path& directory, const std::string& name, bool from_any_owner) {
+    struct stat top{};
+    if (::stat(directory.c_str(), &top) != 0) return false;
+    const auto* user = ::getpwuid(top.st_uid);
+    const auto* group = ::getgrgid(top.st_gid);
+    std::string changes;
+    for (const auto& [prefix, number, known] :
+         {std::tuple{"", top.st_uid, user != nullptr ? user->pw_name : ""},
+          std::tuple{":", top.st_gid, group != nullptr ? group->gr_name : ""}}) {
+        const std::string_view owner{known};
+        const bool was_ours = from_any_owner || owner.empty() || owner.starts_with(shared_user);
+        if (number != 0 && owner != name && was_ours)
+            changes +=
+                change_owner(directory, text::concat(prefix, "+", std::to_string(number)), prefix + name);
+    }
     return !changes.empty();
 }
 
@@ -75,8 +101,10 @@ bool InstanceUser::create() const {
     return true;
 }
 
-bool InstanceUser::take(const std::vector<fs::path>& directories) const {
-    return hand_over(directories, shared_user, name_);
+bool InstanceUser::take(const std::vector<fs::path>& directories, bool from_any_owner) const {
+    bool changed = false;
+    for (const auto& directory : directories) changed |= adopt(directory, name_, from_any_owner);
+    return hand_over(directories, shared_user, name_) || changed;
 }
 
 bool InstanceUser::write_drop_ins() const {

@@ -21,8 +21,9 @@ public:
     // These three return whether they have changed anything.
 
     bool create() const;
-    /// Gives it what the user or the group `conductord` has in these directories.
-    bool take(const std::vector<std::filesystem::path>& directories) const;
+    /// Gives it what the user or the group `conductord` has in these directories, and what the instance's user
+    /// had there on an earlier host. `from_any_owner`: the user is new, so any account may have its old number.
+    bool take(const std::vector<std::filesystem::path>& directories, bool from_any_owner) const;
     /// The service runs as this user from its next start on.
     bool write_drop_ins() const;
 

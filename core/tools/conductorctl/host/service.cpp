@@ -6,8 +6,8 @@
 #include <unistd.h>
 
 #include <array>
-#include <boost/algorithm/string/replace.hpp>
-#include <set>
+#include <cstdlib>
+#include <fstream>
 #include <system_error>
 
 #include "core/lib/base/text.hpp"
@@ -21,46 +21,6 @@ std::vector<char*> pointers_to(std::vector<std::string>& texts) {
     for (auto& one : texts) out.push_back(one.data());
     out.push_back(nullptr);
     return out;
-}
-
-/// What decides how a service reads its configuration.
-struct ServiceSettings {
-    std::vector<std::string> systemd_run{"systemd-run", "--quiet", "--pipe", "--collect"};
-    std::string command;
-
-    void take(const std::string& key, const std::string& value) {
-        // clang-format off
-        static const std::set<std::string> kept{
-            "User", "Group", "SupplementaryGroups", "UMask", "WorkingDirectory",
-            "Environment", "EnvironmentFile", "UnsetEnvironment", "LoadCredential",
-            "ProtectSystem", "ProtectHome", "PrivateTmp", "TemporaryFileSystem", "BindPaths", "BindReadOnlyPaths",
-            "ReadWritePaths", "ReadOnlyPaths", "InaccessiblePaths"};
-        // clang-format on
-        if (key == "ExecStart") command = value;
-        if (kept.contains(key)) systemd_run.push_back(text::concat("--property=", key, "=", value));
-        // The setting itself could change the owner of a running daemon's data.
-        if (key == "StateDirectory" && !value.empty())
-            systemd_run.push_back("--property=BindPaths=-/var/lib/" + value);
-    }
-
-    [[nodiscard]] ProgramResult run(const std::vector<std::string>& words) const {
-        auto all = systemd_run;
-        all.insert(all.end(), words.begin(), words.end());
-        return try_program(std::move(all));
-    }
-};
-
-// `systemctl cat` prints the unit with the operator's drop-ins, in the order in which they apply.
-ServiceSettings settings_of(const config::PackagedChain& chain) {
-    auto unit = run_program({"systemctl", "cat", chain.unit() + ".service"});
-    boost::replace_all(unit, "\\\n", " ");
-    boost::replace_all(unit, "%i", chain.instance);
-    ServiceSettings settings;
-    for (const auto line : text::split(unit, '\n'))
-        if (const auto equals = line.find('='); equals != std::string_view::npos)
-            settings.take(std::string{text::trim(line.substr(0, equals))},
-                          std::string{text::trim(line.substr(equals + 1))});
-    return settings;
 }
 
 }  // namespace
@@ -110,20 +70,62 @@ bool systemd_runs() {
     return ::access("/run/systemd/system", F_OK) == 0;
 }
 
-bool service_runs(const config::PackagedChain& chain) {
-    if (!systemd_runs()) return false;
-    const auto state = run_program({"systemctl", "show", "-P", "ActiveState", chain.unit() + ".service"});
-    return state != "inactive\n" && state != "failed\n";
+std::map<std::string, UnitState> unit_states(const std::vector<std::string>& instances) {
+    if (!systemd_runs()) return {};
+    std::vector<std::string> words{"systemctl",
+                                   "show",
+                                   "--all",
+                                   "--property=Id,ActiveState,Job,UnitFileState,MainPID",
+                                   "conductord.service",
+                                   "conductord@*.service"};
+    for (const auto& instance : instances) words.push_back(config::PackagedChain{instance}.unit() + ".service");
+    const auto shown = try_program(words);
+    if (!shown.succeeded && ::geteuid() == 0)
+        throw CommandError{"systemd does not tell its units: " + shown.output};
+    std::map<std::string, UnitState> states;
+    std::map<std::string_view, std::string_view> unit;
+    const auto all = shown.succeeded ? shown.output + "\n" : "";
+    for (const auto line : text::split(all, '\n')) {
+        if (const auto equals = line.find('='); equals != std::string_view::npos) {
+            unit[line.substr(0, equals)] = line.substr(equals + 1);
+        } else if (const auto id = unit["Id"]; id.ends_with(".service")) {
+            const auto name = id.substr(0, id.rfind('.'));
+            // Right after a boot, a unit may still wait for its start.
+            const bool stopped =
+                (unit["ActiveState"] == "inactive" || unit["ActiveState"] == "failed") && unit["Job"].empty();
+            states[std::string{name.contains('@') ? name.substr(name.find('@') + 1) : ""}] = {
+                !stopped, unit["UnitFileState"] == "enabled",
+                std::string{unit["MainPID"] == "0" ? "" : unit["MainPID"]}};
+            unit.clear();
+        }
+    }
+    return states;
 }
 
-ProgramResult check_as_service(const config::PackagedChain& chain, const std::filesystem::path& storage) {
-    const auto service = settings_of(chain);
-    auto result = service.run({"/bin/sh", "-c", "exec " + service.command + " --check-config"});
-    if (result.succeeded && std::filesystem::exists(storage) && !service.run({"test", "-w", storage}).succeeded)
-        return {false, "the service cannot write to " + storage.string() +
-                           "; its user must own that directory and reach it, and the unit may need "
-                           "ReadWritePaths (see install.md#another-volume)\n"};
-    return result;
+std::optional<UnitState> unit_state(const config::PackagedChain& chain) {
+    const auto states = unit_states({chain.instance});
+    return states.contains(chain.instance) ? std::optional{states.at(chain.instance)} : std::nullopt;
+}
+
+bool service_runs(const config::PackagedChain& chain) {
+    return unit_state(chain).value_or(UnitState{}).runs;
+}
+
+config::Environment variables_of(const UnitState& unit) {
+    config::Environment variables;
+    std::ifstream file;
+    if (!unit.process.empty()) file.open("/proc/" + unit.process + "/environ");
+    for (std::string entry; std::getline(file, entry, '\0');)
+        if (const auto equals = entry.find('='); equals != std::string::npos)
+            variables[entry.substr(0, equals)] = entry.substr(equals + 1);
+    return variables;
+}
+
+bool sees_old_folder(const config::PackagedChain& chain, const UnitState& unit) {
+    if (unit.process.empty() || !has_own_user(chain)) return false;
+    std::error_code unknown;
+    const auto seen = "/proc/" + unit.process + "/root" + chain.configuration();
+    return !std::filesystem::equivalent(chain.configuration(), seen, unknown) && !unknown;
 }
 
 std::filesystem::path user_drop_in(const config::PackagedChain& chain) {
@@ -133,6 +135,25 @@ std::filesystem::path user_drop_in(const config::PackagedChain& chain) {
 bool has_own_user(const config::PackagedChain& chain) {
     const auto file = config::disk_files().read(user_drop_in(chain));
     return file && file->text.find("\nUser=") != std::string::npos;
+}
+
+bool lies_in(const std::filesystem::path& path, const std::filesystem::path& directory) {
+    const auto real = [](const std::filesystem::path& one) {
+        return (std::filesystem::weakly_canonical(one) / "").string();
+    };
+    return real(path).starts_with(real(directory));
+}
+
+// The name is also that of a unit, and systemd would apply the drop-ins of any part before a dash.
+ScratchFolder::ScratchFolder() {
+    std::string name = "/run/conductorctl_XXXXXX";
+    if (::mkdtemp(name.data()) == nullptr) throw std::system_error{errno, std::generic_category(), name};
+    path_ = name;
+}
+
+ScratchFolder::~ScratchFolder() {
+    std::error_code ignored;
+    std::filesystem::remove_all(path_, ignored);
 }
 
 }  // namespace conductor::conductorctl

@@ -2,6 +2,8 @@
 #pragma once
 
 #include <filesystem>
+#include <map>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -28,15 +30,41 @@ void require_root(const Context& context);
 
 /// False while an image is built, or in a container.
 [[nodiscard]] bool systemd_runs();
-/// Also while it starts, stops or waits for a restart.
+
+struct UnitState {
+    bool runs{false};  ///< also while it starts, stops or waits for a restart
+    bool enabled{false};
+    std::string process{};  ///< the id of its main process; empty without one
+};
+/// By instance: the plain unit, the given instances, and all others that systemd has loaded. Empty without
+/// systemd, and for a user that cannot ask it.
+[[nodiscard]] std::map<std::string, UnitState> unit_states(const std::vector<std::string>& instances);
+[[nodiscard]] std::optional<UnitState> unit_state(const config::PackagedChain& chain);
 [[nodiscard]] bool service_runs(const config::PackagedChain& chain);
-/// Runs the daemon's `--check-config` with the user, the variables and the files of the service, and tries
-/// whether that user can write to `storage`.
-[[nodiscard]] ProgramResult check_as_service(const config::PackagedChain& chain,
-                                             const std::filesystem::path& storage);
+/// Those of the running daemon, wherever it has them from. Empty if this user may not see them.
+[[nodiscard]] config::Environment variables_of(const UnitState& unit);
+/// The daemon sees an earlier folder of the instance, because that was replaced as a whole.
+[[nodiscard]] bool sees_old_folder(const config::PackagedChain& chain, const UnitState& unit);
 
 /// The file that gives an instance its own user.
 [[nodiscard]] std::filesystem::path user_drop_in(const config::PackagedChain& chain);
 [[nodiscard]] bool has_own_user(const config::PackagedChain& chain);
+
+/// Whether `path` is that directory or lies below it, after links are resolved.
+[[nodiscard]] bool lies_in(const std::filesystem::path& path, const std::filesystem::path& directory);
+
+/// A new directory below /run that only root can enter. The destructor deletes it.
+class ScratchFolder {
+public:
+    ScratchFolder();
+    ~ScratchFolder();
+    ScratchFolder(const ScratchFolder&) = delete;
+    ScratchFolder& operator=(const ScratchFolder&) = delete;
+
+    [[nodiscard]] const std::filesystem::path& path() const { return path_; }
+
+private:
+    std::filesystem::path path_;
+};
 
 }  // namespace conductor::conductorctl

@@ -196,4 +196,30 @@ std::string why_outdated(const Pem& certificate, const Holder& holder, const Pem
     return {};
 }
 
+std::vector<std::string> certificates_in(const Pem& file) {
+    std::vector<std::string> all;
+    const auto reader = reader_of(file);
+    while (const X509Ptr next{PEM_read_bio_X509(reader.get(), nullptr, nullptr, nullptr)})
+        all.push_back(pem_text([&](BIO* out) { return PEM_write_bio_X509(out, next.get()); }));
+    ERR_clear_error();  // the end of the file
+    if (all.empty()) throw CommandError{file.path + " is not a PEM certificate"};
+    return all;
+}
+
+bool is_older(const Pem& certificate, const Pem& other) {
+    return ASN1_TIME_compare(X509_get0_notBefore(certificate_in(certificate).get()),
+                             X509_get0_notBefore(certificate_in(other).get())) < 0;
+}
+
+bool is_trusted_by(const Pem& certificate, const Pem& authorities) {
+    const auto chain = certificates_in(certificate);
+    return std::ranges::any_of(certificates_in(authorities), [&](const std::string& authority) {
+        const auto issuer = certificate_in({authorities.path, authority});
+        return std::ranges::any_of(chain, [&](const std::string& one) {
+            return X509_verify(certificate_in({certificate.path, one}).get(), X509_get0_pubkey(issuer.get())) ==
+                   1;
+        });
+    });
+}
+
 }  // namespace conductor::conductorctl::secure

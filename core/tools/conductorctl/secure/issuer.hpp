@@ -35,4 +35,10 @@ struct Holder {
 [[nodiscard]] std::string why_outdated(const Pem& certificate, const Holder& holder, const Pem& key,
                                        const Pem& authority);
 
+/// Each certificate of the file, as PEM without comments.
+[[nodiscard]] std::vector<std::string> certificates_in(const Pem& file);
+[[nodiscard]] bool is_older(const Pem& certificate, const Pem& other);
+/// Whether one of the `authorities` has signed a certificate of that file.
+[[nodiscard]] bool is_trusted_by(const Pem& certificate, const Pem& authorities);
+
 }  // namespace conductor::conductorctl::secure
