@@ -27,7 +27,8 @@ inline constexpr const char* instance_user_prefix = "conductord-";
 }
 
 /// With this variable the daemon only checks its configuration. Unlike a flag, it passes through any script in
-/// `ExecStart=`. The daemon then prints a line with the variable's value, its exit code and `raft.storage.dir`.
+/// `ExecStart=`. The daemon then prints a line with the variable's value, its exit code, `main` or `child` for
+/// its place in the service, and `raft.storage.dir`.
 inline constexpr const char* service_check_variable = "CONDUCTORD_CHECK";
 
 struct PackagedChain {

@@ -92,6 +92,12 @@ void add_networks(config::Dependencies& deps) {
     deps.networks = [providers] { return known_networks(*providers); };
 }
 
+/// False if a script has started the daemon as its child. An old systemd does not tell.
+bool is_main_process() {
+    const char* started = std::getenv("SYSTEMD_EXEC_PID");
+    return started == nullptr || started == std::to_string(::getpid());
+}
+
 /// For a reload: reads the files again, with the arguments and variables of the start.
 Result<daemon::ReloadedConfig, daemon::Problems> read_again(const std::vector<std::string>& arguments,
                                                             const config::Dependencies& deps,
@@ -142,7 +148,8 @@ int main(int argc, char** argv) {
             *exit = config::check_result(daemon::startup_problems(*loaded.checked, service_check != nullptr));
         std::fputs(exit->output.c_str(), stdout);
         if (service_check != nullptr)
-            std::printf("%s %d %s\n", service_check, loaded.checked ? exit->code : 1,
+            std::printf("%s %d %s %s\n", service_check, loaded.checked ? exit->code : 1,
+                        is_main_process() ? "main" : "child",
                         loaded.checked ? loaded.checked->raft.storage_dir.c_str() : "");
         std::fflush(stdout);
         for (const auto& line : loaded.lines) logging::global().log(line);

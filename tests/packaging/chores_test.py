@@ -59,13 +59,16 @@ class Chores(ProviderTest):
         acme.make_locks((1, 2, 3), replaces=old)
         for number in (1, 2, 3):
             acme.provide_folder(number, (1, 2, 3))
-        for flag in ("", "", "--drop-old"):
-            for number in (1, 2, 3):
+        self.assertEqual([acme.install(1), acme.install(1)], ["reloaded", "unchanged"])
+        stale = "conductorctl instance create acme --from /srv/acme-locks/hosts/acme-1"
+        self.assertIn("lacks the newer CA", self.refusal(1, f"{stale} --drop-old"))
+        for flag, numbers in (("", (2, 3)), ("", (1, 2, 3)), ("--drop-old", (1, 2, 3))):
+            for number in numbers:
                 self.assertEqual(acme.install(number, flag), "reloaded")
                 acme.ctl(number, "status")
         self.assertEqual(acme.install(1), "unchanged")
         self.on(1, "cd /etc/conductord/acme/security; for file in ca.pem member.pem member.key; do cmp $file /srv/acme/$file; done")
-        self.assertIn("older than the present", self.refusal(1, "conductorctl instance create acme --from /srv/acme-locks/hosts/acme-1"))
+        self.assertIn("older than the present", self.refusal(1, stale))
 
     def restore_a_host(self, chains):
         self.on(2, "tar -C /etc -cf /srv/backup.tar conductord")
@@ -142,6 +145,16 @@ class Chores(ProviderTest):
         self.on(1, f"systemctl restart conductord@acme conductord@bolt; {UNDRAIN}")
         self.assertEqual((acme.paused(), len(bolt.paused()), bolt.blocks()), ([], 3, height))
         bolt.ctl(1, "resume --all")
+
+        self.on(1, f"{drain}; systemctl stop conductord@bolt")
+        bolt.ctl(2, "pause --all || true")
+        self.assertIn("bolt-1 stays paused", self.on(1, f"systemctl start conductord@bolt; {UNDRAIN}"))
+        bolt.ctl(1, "resume --all")
+
+        bolt.ctl(1, "member demote bolt-3")
+        self.on(3, "conductorctl member replace --all-networks")
+        self.assertFalse(bolt.members()["bolt-3"]["voter"])
+        bolt.ctl(1, "member promote bolt-3")
 
         for _ in range(4):
             with ThreadPoolExecutor() as threads:

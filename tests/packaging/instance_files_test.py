@@ -34,7 +34,8 @@ class InstanceFiles(ProviderTest):
 
     def test_check_starts_nothing_and_judges_each_unit(self):
         by_script, running = "ExecStart=\nExecStart=/usr/local/bin/start", self.daemons()
-        for lines, script in (("ExecStart=\nExecStart=/bin/sh -c 'A=$$(echo 1) exec conductord'", None), (by_script, "conductord"),
+        for lines, script in (("ExecStart=\nExecStart=/bin/sh -c 'A=$$(echo 1) exec conductord'", None), (by_script, "exec conductord"),
+                              (f"{by_script}\nNotifyAccess=all", "conductord; true"),
                               ("ExecStartPre=+/bin/touch /srv/hook\nExecStopPost=+/bin/touch /srv/hook\n[Unit]\nWants=conductord.service", None),
                               ("LoadCredential=ca:/etc/conductord/%I/security/ca.pem\nEnvironment=OP_CONDUCTOR_TLS_CA=%d/ca", None)):
             self.drop_in(lines, script)
@@ -43,8 +44,11 @@ class InstanceFiles(ProviderTest):
         self.assertEqual(self.daemons(), running)
         self.drop_in(by_script, "exec conductord --rpc.port=word")
         self.assertIn("word", self.refusal(1, CHECK))
-        self.drop_in("ReadWritePaths=/mnt/missing")
-        self.assertIn("/mnt/missing", self.refusal(1, CHECK))
+        for lines, cause in (("ReadWritePaths=/mnt/missing", "/mnt/missing"), ("ExecStart=/usr/bin/conductord", "bad-setting"),
+                             ("ExecStartPre=/mnt/hook", "/mnt/hook"), ("[Unit]\nRequires=gone.service", "gone.service"),
+                             ("StandardOutput=append:/mnt/logs/acme", "/mnt/logs"), (by_script, "with exec")):
+            self.drop_in(lines, "conductord; true")
+            self.assertIn(cause, self.refusal(1, CHECK))
         self.drop_in("BindPaths=/mnt/missing")
         self.assertRegex(self.refusal(1, CHECK), "(?s)cannot tell.*/mnt/missing")
 
@@ -53,6 +57,7 @@ class InstanceFiles(ProviderTest):
         for script in ("unset CONDUCTORD_CHECK; exec conductord", "sleep 1000"):
             self.drop_in(by_script, script)
             self.assertIn("cannot tell", self.refusal(1, CHECK))
+        self.refusal(1, f"timeout -s INT 2 {CHECK}")
         self.assertEqual((self.daemons(), self.shell("find /var/lib/conductord -printf '%p %T@\\n'")), ("", data))
         self.assertEqual(self.shell("find /run -name 'conductorctl_*'; systemctl list-units --all --no-legend 'conductorctl_*'"), "")
 
@@ -76,15 +81,27 @@ class InstanceFiles(ProviderTest):
                               ("cp ../acme-locks/hosts/acme-2/* .", "would not start"), ("cp ../other/hosts/acme-1/* .", "not this chain's"),
                               ("echo OP_CONDUCTOR_AUTH_MODE=off >> conductord.env", "weaken auth.mode"), ("ln -s /etc/shadow secret", "is a link"),
                               ("echo '# new' >> acme.toml", "another chain may use"), ("echo '[tls' > typo.toml", "typo.toml"),
-                              ("echo OP_CONDUCTOR_RPC_PORT=8602 >> conductord.env", "conductord@bolt"), ("echo no > member.key", "would not start")):
+                              ("echo OP_CONDUCTOR_RPC_PORT=8602 >> conductord.env", "conductord@bolt"), ("echo no > member.key", "would not start"),
+                              ("rm *; cp -r ../acme .", "not the folder of one member"), ("sed -i 's/^monitor monitor/monitor operator/' auth", "another role"),
+                              ("sed -i '1s/^/\\xef\\xbb\\xbf/' conductord.env", "byte order mark")):
             self.shell(f"rm -rf /srv/wrong; cp -r /srv/acme /srv/wrong; cd /srv/wrong; {change}")
             self.assertIn(cause, self.refusal(1, "conductorctl instance create acme --from /srv/wrong"), change)
             self.assertEqual(self.shell(FILES), before, change)
+        self.shell("sed -i /^batcher/d /etc/conductord/acme/security/auth")
+        self.assertIn("withdrawn token", self.refusal(1, "conductorctl instance create acme --from /srv/acme"))
+        self.shell("cd /srv/acme; sed -i.bak /^batcher/d auth; mkdir .git; touch .git/HEAD")
+        self.assertEqual(self.acme.install(1), "unchanged")
+        self.shell("sed -i /MIN_PEER_COUNT/d /srv/acme/conductord.env")
+        self.assertEqual([self.acme.install(1), self.acme.install(1)], ["needs restart"] * 2)
+        self.shell(f"systemctl restart {UNIT}")
+        self.assertEqual(self.acme.install(1), "unchanged")
         self.shell("sed -i '$d' /etc/conductord/bolt/conductord.env; cp -a /etc/conductord/acme /srv/backup;"
                    "echo OP_CONDUCTOR_RAFT_BOOTSTRAP=true | tee -a /srv/backup/conductord.env >> /srv/acme/conductord.env")
         self.assertEqual([self.acme.install(1), self.acme.install(1)], ["needs restart"] * 2)
         self.shell(f"systemctl stop {UNIT}; conductorctl instance remove acme --yes")
         self.assertIn("raft.bootstrap", self.refusal(1, "conductorctl instance create acme --from /srv/backup"))
+        self.assertIn("starts paused", self.shell("sed -i '$d' /srv/backup/conductord.env; cp /srv/acme/acme.toml /srv/backup/;"
+                                                  "conductorctl instance create acme --from /srv/backup"))
 
     def test_no_command_harms_the_files_of_another_chain(self):
         before = self.shell(FILES)

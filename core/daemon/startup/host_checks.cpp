@@ -65,7 +65,7 @@ std::string closed_data(const std::filesystem::path& data) {
     const auto storage = data.parent_path();
     // The unit gives its own directory to its user at each start.
     if (!may_write(storage)) return storage.string().starts_with(config::packaged_storage) ? "" : storage;
-    std::vector<fs::path> written{data, data / "lock", data / "segments"};
+    std::vector<fs::path> written{data, data / "lock", data / "index", data / "segments"};
     std::error_code error;
     for (fs::directory_iterator at{written.back(), error}, end; !error && at != end; at.increment(error))
         written.push_back(at->path());

@@ -48,7 +48,12 @@ void send_drain(Change& change, const std::string& id, const std::string& reason
     const auto hold = json::Object{}.add("reason", reason).add("hold", true);
     if (is_for_host(change) && call_if_understood(change, id, "conductor_pause", hold)) return;
     const bool was_paused = own_pause_of(member).has_value();
-    send_pause(change, id, was_paused ? report::pause_mark_of(reason).with : reason, true);
+    const auto marked = report::pause_mark_of(reason).with;
+    send_pause(change, id, was_paused ? marked : reason, true);
+    if (was_paused || is_for_host(change)) return;
+    // Only the mark keeps the undrain of the host from ending this drain.
+    change.session.refresh();
+    if (is_held_by_guess(change.session.member(id))) send_pause(change, id, marked, true);
 }
 
 void end_hold(Change& change, const std::string& id) {
@@ -149,6 +154,16 @@ bool plan_keeping_pause(Change& change, const std::string& id) {
     (void)change.report(id);
     const auto& member = change.session.member(id);
     const auto own = own_pause_of(member);
+    // The `pause --all` of a customer has missed this member if its host was down. It would start that chain.
+    if (!own && has_hold(member) && responding_voters_are_paused(change.cluster(), id)) {
+        change.step("end the hold on " + id + ", and pause it as the other voters are", [&change, id] {
+            pause_member(change, id);
+            change.session.refresh();
+            end_hold(change, id);
+        });
+        change.goal(id + " stays paused, because all other voters are paused.");
+        return true;
+    }
     if (!own) return false;
     if (has_hold(member))
         change.step("end the hold on " + id + ", and keep its own pause",

@@ -295,11 +295,14 @@ void plan_replacement_by_local_member(Change& change) {
                                  [&](const auto& peer) { return peer.id == member.id; }))
             gone.push_back(member.id);
     const auto own = change.session.member(id);
-    const bool voter_missing = change.cluster().voters() % 2 == 0;
     const auto* fix = "List all members but the old one in the peers.rpc of this host.";
-    if (gone.empty() && own.listed && (own.voter || !voter_missing)) return change.goal(id + " is a member.");
-    // At the same address the old member is removed first, so an interrupted run may have left a gap.
-    if (gone.empty() && voter_missing) {
+    if (gone.empty() && own.listed) {
+        if (!own.voter) change.note("To give it a vote: " + command_for("member promote", id));
+        return change.goal(id + (own.voter ? " is a voter." : " is a nonvoter."));
+    }
+    // At the same address the old member is removed first, so an interrupted run may have left a gap. A member
+    // that an operator has removed still knows the others.
+    if (gone.empty() && change.cluster().voters() % 2 == 0 && own.report->servers.empty()) {
         auto wanted = joining_member(change, id, address, true);
         wanted.must_be_fit = wanted.resume;
         plan_join(change, wanted);

@@ -21,12 +21,19 @@ constexpr std::array of_secure_init{"ca.pem", "ca-both.pem", "member.pem", "memb
     throw CommandError{"refused: " + reason + "; nothing was changed", fix};
 }
 
+bool is_left_by_a_tool(const fs::path& name) {
+    const auto is_hidden = [](const fs::path& part) { return part.string().starts_with('.'); };
+    return std::ranges::any_of(name, is_hidden) || name.string().ends_with('~') || name.extension() == ".bak" ||
+           name.extension() == ".orig";
+}
+
 Found files_in(const fs::path& folder) {
     if (!fs::is_directory(folder))
         throw CommandError{"--from " + folder.string() + " is no folder", {}, exit_usage};
     Found found;
     for (const auto& entry : fs::recursive_directory_iterator{folder}) {
         const auto& path = entry.path();
+        if (is_left_by_a_tool(path.lexically_relative(folder))) continue;
         if (entry.is_symlink() && !(lies_in(path, folder) && entry.is_regular_file()))
             refuse(path.string() + " is a link that leads to no file of this folder",
                    "Put the file itself there.");
@@ -66,7 +73,7 @@ void place_profile(ChainFiles& planned, const Found& found, const config::Packag
     const auto network = without_tables.applied_to(chain).network();
     const auto profile = fs::path{config::packaged_profiles} / (network + ".toml");
     if (found.contains(profile.filename()))
-        if (auto node = planned.files.extract(chain.configuration() / ("conf.d" / profile.filename())))
+        if (auto node = planned.files.extract(place_of(profile.filename(), chain, planned.from_backup)))
             planned.files[profile] = std::move(node.mapped());
     for (const auto& [path, file] : planned.files) {
         if (path.parent_path() != config::packaged_profiles) continue;
@@ -80,7 +87,10 @@ void place_profile(ChainFiles& planned, const Found& found, const config::Packag
 void require_same_member(const LocalChain& present, const LocalChain& planned) {
     const auto& id = planned.daemon.settings.raft.server_id;
     const auto& present_id = present.daemon.settings.raft.server_id;
-    const auto* fix = "Name this member's folder. To replace the member, remove the instance first.";
+    const auto& mistakes = planned.daemon.problems;
+    const auto fix = mistakes.empty()
+                         ? "Name this member's folder. To replace the member, remove the instance first."
+                         : "The cause may be this mistake: " + mistakes.front();
     if (!present_id.empty() && id != present_id)
         refuse(
             text::concat("the folder is that of ", id.empty() ? "no member" : id, ", but this is ", present_id),
@@ -151,13 +161,20 @@ LocalChain ChainFiles::applied_to(const config::PackagedChain& place) const {
     return LocalChain{place, std::nullopt, {read, exists, list}};
 }
 
-ChainFiles read_chain_folder(const fs::path& folder, const LocalChain& present, bool drops_old) {
+ChainFiles read_chain_folder(const Context& context, const LocalChain& present) {
     const auto& chain = present.place;
+    const fs::path folder = context.value("--from");
     const auto found = files_in(folder);
     const bool backup = is_backup(folder);
-    if (found.empty() || found.contains("ca.key") || fs::exists(folder / "hosts"))
-        refuse(folder.string() + " is not the folder of one member", "Of `secure init`, name hosts/ID.");
-    ChainFiles planned;
+    const auto is_of_member = [](const auto& file) {
+        const auto top = file.first.begin()->string();
+        return top == "conductord.env" || top.ends_with(".toml") || top == "conf.d" || top == "security" ||
+               std::ranges::contains(of_secure_init, top);
+    };
+    if (std::ranges::none_of(found, is_of_member) || found.contains("ca.key"))
+        refuse(folder.string() + " is not the folder of one member",
+               "Name one with conductord.env, conf.d, or the files of hosts/ID from `secure init`.");
+    ChainFiles planned{.files = {}, .notes = {}, .from_backup = backup};
     for (const auto& [name, file] : found)
         if (const auto place = place_of(name, chain, backup); !place.empty()) planned.files[place] = file;
     place_profile(planned, found, chain);
@@ -170,7 +187,7 @@ ChainFiles read_chain_folder(const fs::path& folder, const LocalChain& present, 
         refuse("the backup sets raft.bootstrap, but the member has no data",
                "Remove that option from the backup.");
     try {
-        keep_rounds(planned, chain, drops_old);
+        keep_rounds(context, planned, result);
     } catch (const CommandError& error) {
         refuse(error.what(), error.fix);
     }

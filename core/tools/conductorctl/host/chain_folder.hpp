@@ -1,5 +1,5 @@
 // What `instance create --from` takes from a folder (docs/chores.md#the-folder-of-a-member). A stale or wrong
-// folder must do no harm, so each refusal comes before the first change. Blocks on files, and changes none.
+// folder must do no harm, so each refusal comes before the first change. Blocks, and changes no file.
 #pragma once
 
 #include <filesystem>
@@ -18,13 +18,13 @@ struct ChainFiles {
     };
     std::map<std::filesystem::path, File> files;  ///< by their place on this host
     std::vector<std::string> notes;               ///< what was left out, and why
+    bool from_backup{false};
 
     /// The chain, as it would be with these files.
     [[nodiscard]] LocalChain applied_to(const config::PackagedChain& place) const;
 };
 
-/// Throws a CommandError if the folder does not fit the chain. `drops_old` ends a rotation.
-[[nodiscard]] ChainFiles read_chain_folder(const std::filesystem::path& folder, const LocalChain& present,
-                                           bool drops_old);
+/// Reads the folder of `--from`. Throws a CommandError if it does not fit the chain.
+[[nodiscard]] ChainFiles read_chain_folder(const Context& context, const LocalChain& present);
 
 }  // namespace conductor::conductorctl

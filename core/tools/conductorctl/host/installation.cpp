@@ -99,18 +99,22 @@ auto with_session(const Context& context, const config::PackagedChain& chain, co
 }
 
 // A member without data has no pause. A paused leader would hand over to it, and it would start the chain that
-// its customer has halted.
-bool pause_beside_halted_chain(const Context& context, const LocalChain& chain, const plugin::Account& user) {
+// its customer has halted. Only a backup shows that there is a cluster, if no voter responds.
+std::string pause_beside_halted_chain(const Context& context, const LocalChain& chain,
+                                      const plugin::Account& user, bool from_backup) {
     const auto pause_file = chain.data() / member::saved_name::paused;
-    if (!chain.is_configured() || holds_store(chain.data()) || fs::exists(pause_file)) return false;
-    const bool halted = with_session(context, chain.place, [](Session& session) {
+    if (!chain.is_configured() || holds_store(chain.data()) || fs::exists(pause_file)) return {};
+    const auto reason = with_session(context, chain.place, [&](Session& session) -> std::string {
         session.include_local_peers();
-        return responding_voters_are_paused(session.refresh());
+        const auto& cluster = session.refresh();
+        if (responding_voters_are_paused(cluster)) return halted_pause_reason;
+        return from_backup && cluster.voters() == 0
+                   ? "no voter told whether the chain is halted when it was restored"
+                   : "";
     });
-    if (!halted) return false;
-    const member::OrderRecord pause{.reason = halted_pause_reason, .lasts = control::PauseLasts::until_resume};
-    replace_file(pause_file, member::to_text(pause), {user.uid, user.gid, 0600});
-    return true;
+    const member::OrderRecord pause{.reason = reason, .lasts = control::PauseLasts::until_resume};
+    if (!reason.empty()) replace_file(pause_file, member::to_text(pause), {user.uid, user.gid, 0600});
+    return reason;
 }
 
 bool needs_restart(const Context& context, const config::PackagedChain& chain, const UnitState& unit) {
@@ -170,21 +174,23 @@ void check_staged(const Context& context, const config::PackagedChain& chain, co
 std::string install_files(const Context& context, const config::PackagedChain& chain, ChainFiles& planned,
                           const plugin::Account& user, bool prepared) {
     const auto changes = changes_of(planned, user);
-    const bool loses_variable = drops_variable(chain, planned);
-    // The repetition of an interrupted run finds no difference, and must still reload.
-    const fs::path unloaded = "/run/" + chain.unit() + ".unloaded";
-    if (!changes.empty() && service_runs(chain)) expect(std::ofstream{unloaded}.good(), unloaded);
+    const auto unit = unit_state(chain).value_or(UnitState{});
+    // A later run finds no difference. It must still reload after an interruption, and still ask for the
+    // restart.
+    const fs::path unloaded = "/run/" + chain.unit() + ".unloaded",
+                   outdated = "/run/" + chain.unit() + ".outdated";
+    if (!changes.empty() && unit.runs) expect(std::ofstream{unloaded}.good(), unloaded);
+    if (unit.runs && (drops_variable(chain, planned) || std::ranges::any_of(changes, is_profile)))
+        expect((std::ofstream{outdated} << unit.process << std::flush).good(), outdated);
     for (const auto& path : changes) {
         const auto& file = planned.files.at(path);
         replace_file(path, file.text, rights_of(path, file, user));
     }
-    const auto unit = unit_state(chain).value_or(UnitState{});
     if (unit.process.empty()) {
         fs::remove(unloaded);
-        const bool paused = pause_beside_halted_chain(context, LocalChain{chain}, user);
-        if (paused)
-            planned.notes.emplace_back("The member starts paused, because the other voters are paused.");
-        return prepared || paused || !changes.empty() ? "ready to start" : "unchanged";
+        const auto pause = pause_beside_halted_chain(context, LocalChain{chain}, user, planned.from_backup);
+        if (!pause.empty()) planned.notes.push_back("The member starts paused, because " + pause + ".");
+        return prepared || !pause.empty() || !changes.empty() ? "ready to start" : "unchanged";
     }
     if (sees_old_folder(chain, unit)) return "needs restart";
     const bool reloads = fs::exists(unloaded);
@@ -192,7 +198,9 @@ std::string install_files(const Context& context, const config::PackagedChain& c
         throw CommandError{"the files are installed, but " + chain.unit() + " has refused to reload them",
                            "Read the cause: journalctl -u " + chain.unit()};
     fs::remove(unloaded);
-    if (loses_variable || needs_restart(context, chain, unit)) return "needs restart";
+    const auto outdated_process = config::disk_files().read(outdated);
+    if ((outdated_process && outdated_process->text == unit.process) || needs_restart(context, chain, unit))
+        return "needs restart";
     return reloads ? "reloaded" : "unchanged";
 }
 

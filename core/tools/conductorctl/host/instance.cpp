@@ -1,4 +1,6 @@
 // `instance create` and `instance remove` (docs/install.md#several-chains).
+#include <fcntl.h>
+#include <sys/file.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
@@ -30,6 +32,9 @@ config::PackagedChain named_instance(const Context& context) {
                            "conductord.* belong to the plain unit.",
                            exit_usage};
     require_root(context);
+    // Two runs at once would write the same drafts. The lock ends with the process.
+    if (::flock(::open("/run/conductorctl.lock", O_WRONLY | O_CREAT | O_CLOEXEC, 0600), LOCK_EX) != 0)
+        throw std::system_error{errno, std::generic_category(), "/run/conductorctl.lock"};
     // cron's PATH lacks the programs that manage users.
     const char* path = std::getenv("PATH");
     ::setenv("PATH", text::concat(path != nullptr ? path : "/usr/bin:/bin", ":/usr/sbin:/sbin").c_str(), 1);
@@ -213,8 +218,7 @@ int instance_create(const Context& context) {
     if (context.has("--drop-old") && !context.has("--from"))
         throw CommandError{"--drop-old needs --from", {}, exit_usage};
     std::optional<ChainFiles> planned;
-    if (context.has("--from"))
-        planned = read_chain_folder(context.value("--from"), chain, context.has("--drop-old"));
+    if (context.has("--from")) planned = read_chain_folder(context, chain);
     const auto wanted = planned ? planned->applied_to(place) : chain;
     require_nothing_foreign(wanted);
     ::umask(022);

@@ -1,10 +1,13 @@
 #include "core/tools/conductorctl/host/rotation.hpp"
 
 #include <algorithm>
+#include <fstream>
 
 #include "core/lib/auth/policy.hpp"
 #include "core/lib/base/hex.hpp"
 #include "core/lib/base/text.hpp"
+#include "core/tools/conductorctl/cluster/chain_runs.hpp"
+#include "core/tools/conductorctl/cluster/session.hpp"
 #include "core/tools/conductorctl/secure/issuer.hpp"
 
 namespace conductor::conductorctl {
@@ -12,6 +15,7 @@ namespace {
 
 using secure::Pem;
 
+constexpr auto record_name = "installed";
 constexpr auto use_newest = "Name the newest folder of this member.";
 constexpr auto first_without_flag = "First run the command without --drop-old on every host.";
 
@@ -35,10 +39,28 @@ std::string with_line_end(const std::string& content) {
 
 class Rounds {
 public:
-    Rounds(ChainFiles& planned, const config::PackagedChain& chain, bool drops_old)
-        : planned_{planned}, folder_{chain.configuration() + "security/"}, drops_old_{drops_old} {
-        const auto record = present("withdrawn");
-        withdrawn_ = record ? record->text : "";
+    Rounds(const Context& context, ChainFiles& planned, const LocalChain& chain)
+        : context_{context},
+          planned_{planned},
+          chain_{chain},
+          folder_{chain.place.configuration() + "security/"},
+          drops_old_{context.has("--drop-old")} {
+        // The record of an old backup lacks what came later.
+        const auto record = present(record_name) ? present(record_name) : offered(record_name);
+        installed_ = record ? record->text : "";
+    }
+
+    // A secret that was installed and is gone has been withdrawn, also if that was done by hand.
+    void record_secrets() {
+        if (!offered("auth") && !offered("ca.pem") && !offered(record_name)) return;
+        for (const auto& tokens : {present("auth"), offered("auth")})
+            if (const auto read = auth::read_credentials(tokens ? tokens->text : "", {}))
+                for (const auto& one : *read) record(one.token);
+        for (const auto& authorities : {present("ca.pem"), offered("ca.pem")})
+            if (authorities)
+                std::ranges::for_each(secure::certificates_in(*authorities),
+                                      [&](const auto& one) { record(one); });
+        install(record_name, installed_);
     }
 
     void rotate_tokens() {
@@ -51,7 +73,11 @@ public:
         // The daemon calls the others with its first token, so the new ones come last.
         std::string added;
         for (const auto& one : wanted_lines) {
-            if (has(old_lines, one)) continue;
+            const auto same = std::ranges::find(old_lines, one.token, &auth::Credential::token);
+            if (same != old_lines.end() && same->role != one.role)
+                throw CommandError{"the token of " + one.name + " has another role in the folder",
+                                   "Give that role a new token, or edit " + old->path + " too."};
+            if (same != old_lines.end()) continue;
             require_not_withdrawn(one.token, "token of " + one.name);
             if (drops_old_)
                 throw CommandError{"this member lacks the new token of " + one.name, first_without_flag};
@@ -73,7 +99,6 @@ public:
             if (std::none_of(one, old_lines.end(), succeeds_it))
                 throw CommandError{"the folder lacks the newer token of " + one->name, use_newest};
             result = without_line(result, one->token);
-            withdraw(one->token);
         }
         install("auth", result);
     }
@@ -96,13 +121,15 @@ public:
         }
         if (drops_old_ && (waits || result != old->text))
             throw CommandError{"this member does not have its new certificate yet", first_without_flag};
-        for (const auto& one : old_ones) {
-            if (std::ranges::contains(wanted_ones, one)) continue;
-            if (drops_old_)
-                withdraw(one);
-            else if (!waits)
-                planned_.notes.emplace_back("The old CA stays trusted until --drop-old.");
-        }
+        // A round adds its CA last, and a folder from before that round must not withdraw it.
+        const auto is_newer = [&](const auto& one) { return !secure::is_older({old->path, one}, *wanted); };
+        const auto drops_newer = [&](const auto& one) {
+            return !std::ranges::contains(wanted_ones, one) && is_newer(one);
+        };
+        if (drops_old_ && drops_newer(old_ones.back()))
+            throw CommandError{"the folder lacks the newer CA", use_newest};
+        if (!drops_old_ && !waits && wanted_ones.size() < old_ones.size())
+            planned_.notes.emplace_back("The old CA stays trusted until --drop-old.");
         if (!drops_old_) install("ca.pem", result);
     }
 
@@ -113,16 +140,39 @@ private:
         if (!wanted || !old || wanted->text == old->text || !authorities) return false;
         if (secure::is_older(*wanted, *old))
             throw CommandError{"the certificate of the folder is older than the present one", use_newest};
-        if (secure::is_trusted_by(*wanted, *authorities)) return drops_old_ && !same_issuer(*wanted, *old);
+        const bool is_trusted = secure::is_trusted_by(*wanted, *authorities);
+        if (is_trusted && same_issuer(*wanted, *old)) return false;
+        const auto doubter =
+            is_trusted && !drops_old_ ? member_that_rejects(*wanted, *authorities) : "this member";
+        if (doubter.empty()) return false;
         planned_.files.erase(folder_ + "member.pem");
         planned_.files.erase(folder_ + "member.key");
-        planned_.notes.emplace_back(
-            "The new certificate waits until all members trust its CA. Run this on every host, and then "
-            "again.");
+        planned_.notes.push_back("The new certificate waits, because " + doubter +
+                                 " has not accepted it yet. Run this on every host, and then again.");
         return true;
     }
 
-    // The others may still have certificates of the old CA until each has had this round.
+    // A playbook may repeat the first round on one host before the others have had it.
+    [[nodiscard]] std::string member_that_rejects(const Pem& certificate, const Pem& authorities) const {
+        const auto& settings = chain_.daemon.settings;
+        const auto key = offered("member.key") ? offered("member.key") : present("member.key");
+        if (settings.values.text("tls.mode") == "off" || !key) return {};
+        const ScratchFolder scratch;
+        const auto pair = scratch.path() / "member.pem";
+        std::ofstream{pair} << with_line_end(certificate.text) << key->text;
+        for (const auto& peer : settings.peers.rpc) {
+            if (peer.id == settings.raft.server_id) continue;
+            ChainRun run{context_, peer.id};
+            run.context.values = {
+                {"--rpc", {"https" + peer.url.substr(std::min(peer.url.find("://"), peer.url.size()))}},
+                {"--cert", {authorities.path}},
+                {"--client-cert", {pair}}};
+            Session session{run.context};
+            if (!session.call(session.first_contact().conductor, "conductor_paused")) return peer.id;
+        }
+        return {};
+    }
+
     [[nodiscard]] bool same_issuer(const Pem& wanted, const Pem& old) const {
         const auto authority = offered("ca.pem");
         return !authority ||
@@ -150,26 +200,28 @@ private:
 
     // Otherwise an old folder would make a leaked secret valid again.
     void require_not_withdrawn(const std::string& secret, const std::string& what) const {
-        if (withdrawn_.contains(digest_line(secret)))
+        if (installed_.contains(digest_line(secret)))
             throw CommandError{"the folder has a withdrawn " + what, use_newest};
     }
-    void withdraw(const std::string& secret) { install("withdrawn", withdrawn_ += digest_line(secret)); }
+    void record(const std::string& secret) {
+        if (const auto line = digest_line(secret); !installed_.contains(line)) installed_ += line;
+    }
 
+    const Context& context_;
     ChainFiles& planned_;
+    const LocalChain& chain_;
     std::string folder_;
     bool drops_old_;
-    std::string withdrawn_;  ///< the digest of each token and CA that was dropped, one on each line
+    std::string installed_;  ///< the digest of each token and CA that the member has had, one on each line
 };
 
 }  // namespace
 
-void keep_rounds(ChainFiles& planned, const config::PackagedChain& chain, bool drops_old) {
-    // The record of an old backup lacks what was withdrawn since.
-    const auto record = chain.configuration() + "security/withdrawn";
-    if (config::disk_files().exists(record)) planned.files.erase(record);
-    Rounds rounds{planned, chain, drops_old};
+void keep_rounds(const Context& context, ChainFiles& planned, const LocalChain& chain) {
+    Rounds rounds{context, planned, chain};
     rounds.rotate_authority();
     rounds.rotate_tokens();
+    rounds.record_secrets();
 }
 
 }  // namespace conductor::conductorctl

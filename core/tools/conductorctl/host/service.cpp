@@ -6,8 +6,10 @@
 #include <unistd.h>
 
 #include <array>
+#include <csignal>
 #include <cstdlib>
 #include <fstream>
+#include <mutex>
 #include <system_error>
 
 #include "core/lib/base/text.hpp"
@@ -22,6 +24,22 @@ std::vector<char*> pointers_to(std::vector<std::string>& texts) {
     out.push_back(nullptr);
     return out;
 }
+
+/// While a scratch folder exists, a signal ends the process only after that folder and its unit are gone.
+struct DeferredSignals {
+    static inline std::mutex mutex;
+    static inline int holders = 0;
+    static inline volatile std::sig_atomic_t received = 0;
+
+    static void hold(int change) {
+        const std::scoped_lock lock{mutex};
+        holders += change;
+        const auto note = [](int number) { received = number; };
+        for (const int number : {SIGINT, SIGTERM, SIGHUP})
+            (void)std::signal(number, holders > 0 ? +note : SIG_DFL);
+        if (holders == 0 && received != 0) (void)std::raise(received);
+    }
+};
 
 }  // namespace
 
@@ -149,11 +167,13 @@ ScratchFolder::ScratchFolder() {
     std::string name = "/run/conductorctl_XXXXXX";
     if (::mkdtemp(name.data()) == nullptr) throw std::system_error{errno, std::generic_category(), name};
     path_ = name;
+    DeferredSignals::hold(1);
 }
 
 ScratchFolder::~ScratchFolder() {
     std::error_code ignored;
     std::filesystem::remove_all(path_, ignored);
+    DeferredSignals::hold(-1);
 }
 
 }  // namespace conductor::conductorctl

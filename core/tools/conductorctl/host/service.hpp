@@ -53,7 +53,7 @@ struct UnitState {
 /// Whether `path` is that directory or lies below it, after links are resolved.
 [[nodiscard]] bool lies_in(const std::filesystem::path& path, const std::filesystem::path& directory);
 
-/// A new directory below /run that only root can enter. The destructor deletes it.
+/// A new directory below /run that only root can enter. The destructor deletes it, also after Ctrl-C.
 class ScratchFolder {
 public:
     ScratchFolder();

@@ -136,7 +136,7 @@ public:
         const auto logged =
             try_program({"journalctl", "--quiet", "--output=cat", "--priority=notice", "-u", name_});
         const auto state = try_program({"systemctl", "show", "-p", "Result,ExecMainStatus", name_});
-        (void)try_program({"systemctl", "reset-failed", name_});
+        for (const auto* verb : {"stop", "reset-failed"}) (void)try_program({"systemctl", verb, name_});
         return logged.succeeded && !logged.output.empty() ? logged.output : started.output + state.output;
     }
 
@@ -148,6 +148,30 @@ private:
 std::string property_of(const config::PackagedChain& chain, const char* name) {
     const auto value = run_program({"systemctl", "show", "-P", name, chain.unit() + ".service"});
     return std::string{text::trim(value, " \n")};
+}
+
+/// What would end the start before `ExecStart=`, and is not in the copy; empty if nothing is found.
+std::string unit_problem(const config::PackagedChain& chain) {
+    if (const auto state = property_of(chain, "LoadState"); state != "loaded")
+        return "systemd cannot load it (" + state + "); see systemctl status " + chain.unit();
+    for (const auto* kind : {"Requires", "BindsTo", "Requisite"})
+        for (const auto& other : words_of(property_of(chain, kind)))
+            if (run_program({"systemctl", "show", "-P", "LoadState", "--", other}) != "loaded\n")
+                return "it requires " + other + ", which systemd cannot load";
+    const auto hooks = property_of(chain, "ExecStartPre");
+    for (const auto hook : text::split(hooks, '\n')) {
+        const auto words = words_of(hook);
+        const auto path = words.size() > 1 && words[1].starts_with("path=/") ? words[1].substr(5) : "/";
+        if (hook.contains("ignore_errors=no") && !fs::exists(path)) return "its hook " + path + " is missing";
+    }
+    for (const auto& [key, value] : service_section(chain)) {
+        const auto colon = value.find(":/");
+        if (!key.starts_with("Standard") || colon == std::string::npos) continue;
+        const auto folder = fs::path{value.substr(colon + 1)}.parent_path().string();
+        if (!folder.contains('%') && !fs::exists(folder))
+            return "the folder " + folder + " of " + key + " is missing";
+    }
+    return {};
 }
 
 /// What the check cannot show, because it has no write access; empty if nothing.
@@ -177,6 +201,8 @@ std::string storage_problem(const config::PackagedChain& chain, const fs::path& 
 }  // namespace
 
 ProgramResult check_as_service(const config::PackagedChain& chain, const std::optional<StagedFiles>& staged) {
+    if (const auto problem = unit_problem(chain); !problem.empty())
+        return {false, chain.unit() + " would not start, because " + problem + '\n'};
     const ScratchFolder scratch;
     const auto name = scratch.path().filename().string();
     const CheckUnit unit{name + (chain.instance.empty() ? "" : "@" + chain.instance),
@@ -198,7 +224,10 @@ ProgramResult check_as_service(const config::PackagedChain& chain, const std::op
                              ". The check runs no other hook, and cannot write files. A script must pass on ",
                              "its variables and its output.\n", output, failure)};
     if (!verdict.starts_with("0 ")) return {false, output};
-    const auto problem = storage_problem(chain, verdict.substr(2));
+    if (verdict.starts_with("0 child") && property_of(chain, "Type") == "notify" &&
+        property_of(chain, "NotifyAccess") != "all")
+        return {false, "systemd would wait for the script in ExecStart=; let it start conductord with exec\n"};
+    const auto problem = storage_problem(chain, verdict.substr(verdict.find(' ', 2) + 1));
     return {problem.empty(), problem.empty() ? output : problem};
 }
 
