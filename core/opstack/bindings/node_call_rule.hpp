@@ -40,8 +40,10 @@ inline constexpr const char* override_kept{
     if (method == "optimism_syncStatus" || method == "admin_sequencerActive" ||
         method == "admin_stopSequencer" || method == "block_at")
         return {};
-    // Beside a leader, the control loop posts the blocks.
-    if (method == "post_stored") return facts.leader_known ? method + " needs a cluster without a leader" : "";
+    // Beside a leader, the control loop posts the blocks, unless it is paused.
+    if (method == "post_stored")
+        return facts.leader_known && !facts.paused ? method + " needs a pause, or a cluster without a leader"
+                                                   : "";
     if (method != "admin_startSequencer" && method != "admin_overrideLeader")
         return "conductor_callNode does not pass this method on";
     if (!facts.paused) return method + " needs a paused conductor";

@@ -116,6 +116,9 @@ endforeach()
 # The only working node is out of the second leader's reach.
 add_test(NAME sim_hosts_19191 COMMAND sim_hosts --seed 19191)
 set_tests_properties(sim_hosts_19191 PROPERTIES LABELS sim)
+# A paused conductor dies between storing and acknowledging a block, and the operator moves the sequencer to it.
+add_test(NAME sim_hosts_5257 COMMAND sim_hosts --seed 5257)
+set_tests_properties(sim_hosts_5257 PROPERTIES LABELS sim)
 # A drained member relays leadership, with a stuck sequencer and without one.
 add_test(NAME sim_hosts_5414 COMMAND sim_hosts --seed 5414)
 add_test(NAME sim_hosts_5414_stopped COMMAND sim_hosts --seed 5414 --skip 5)

@@ -33,10 +33,13 @@ void post_due_blocks(Session& session, const std::string& id, control::Feed& fee
     }
 }
 
-/// Returns why the node lacks blocks up to `last`; empty if it has them, or a leader has appeared.
+/// Returns why the node lacks blocks up to `last`; empty if it has them, or a leader has appeared that is not
+/// paused.
 std::string restore_blocks(Change& change, const std::string& id, std::uint64_t last) {
     auto& session = change.session;
     auto reached = change.report(id).head.value_or(cluster_view::Block{}).number;
+    const auto* leader = change.cluster().leader();
+    const bool has_paused_leader = leader != nullptr && leader->report->paused && !change.report(id).overridden;
     control::Feed feed{Duration::zero()};
     std::string error;
     const auto lacks = [&](const std::string& cause) {
@@ -45,7 +48,7 @@ std::string restore_blocks(Change& change, const std::string& id, std::uint64_t 
     };
     const auto missing = [&]() -> std::string {
         const auto report = report_of_one(change, id);
-        if (!report.leader_id.empty()) return {};
+        if (!report.leader_id.empty() && !has_paused_leader) return {};
         if (!report.head) return lacks("it does not tell its head");
         const auto head = report.head->number;
         if (head >= last)

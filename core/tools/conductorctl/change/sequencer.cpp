@@ -211,7 +211,12 @@ void plan_moving(Change& change) {
     change.goal(id + " leads and sequences.");
     auto others = active_sequencers(change.cluster());
     std::erase(others, id);
-    if (id == leader && report.sequencing == true && others.empty()) return;
+    // Its conductor has stored a block without acknowledging it, and no paused member repairs a node.
+    const bool builds_rival = others.empty() && report.sequencing == true && report.fork.offers_conflict &&
+                              report.head && report.stored_head &&
+                              report.head->number < report.stored_head->number &&
+                              !change.cluster().forked(change.session.member(id));
+    if (id == leader && report.sequencing == true && others.empty() && !builds_rival) return;
     if (!change.session.member(id).voter)
         throw CommandError{"refused: " + id + " is not a voter", command_for("member promote", id)};
     check_all_paused(change);
@@ -226,6 +231,8 @@ void plan_moving(Change& change) {
     change.step("wait until " + id + " knows of the pauses",
                 [&change, id] { wait_until_pauses_are_known(change, id); });
     for (const auto& other : others) plan_stop_sequencer(change, other, id);
+    if (builds_rival)
+        plan_restoration(change, id, report.stored_head->number, [&change, id] { check_start(change, id); });
     if (id != leader)
         change.step("transfer leadership from " + leader + " to " + id,
                     [&change, id] { transfer_leadership(change, id); });
