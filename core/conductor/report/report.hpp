@@ -111,7 +111,8 @@ struct Pause {
     std::optional<bool> held{};     ///< its whole host is drained, and the fields above describe that hold
     std::optional<OwnPause> own{};  ///< only with `held`
     bool unsaved{false};            ///< it is not on disk, so a restart would end it
-    bool held_by_guess{false};      ///< the reader has set `held`, because 0.14 does not tell whose drain it is
+    bool held_by_guess{
+        false};  ///< the reader takes it for a hold, because 0.14 does not tell whose drain it is
     void fields(auto& f) {
         f("sinceMs", since_ms)("by", by)("reason", reason)("drained", drained)("kept", kept);
         f("held", held)("own", own)("unsaved", unsaved);

@@ -1,5 +1,4 @@
 #include "core/conductor/rpc/operator_methods.hpp"
-#include "core/conductor/report/pause_mark.hpp"
 
 #include <algorithm>
 #include <functional>
@@ -93,7 +92,7 @@ asio::awaitable<Answer> override_leader(ControlOperator& control, const control:
     co_return co_await run_operation(std::move(start));
 }
 
-using report::longest_pause_reason;
+constexpr std::size_t longest_pause_reason = 200;
 
 /// Empty on success.
 std::string read_pause_order(const json::View& object, control::PauseOrder& order) {

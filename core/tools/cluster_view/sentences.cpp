@@ -23,7 +23,7 @@ void read_sentences(Report& report) {
         event.after_failed_start =
             event.kind == EventKind::transfer && event.reason.contains("failed to start sequencer");
     if (auto& pause = report.pause; pause && pause->drained && !pause->held) {
-        pause->held = pause->held_by_guess = true;
+        pause->held_by_guess = true;
         if (report::pause_mark_of(pause->reason).present) pause->own = {report::lost_pause_reason};
     }
     auto& blocker = report.node_blocker;

@@ -60,9 +60,7 @@ void end_hold(Change& change, const std::string& id) {
     const auto own = own_pause_of(change.session.member(id));
     if (!call_if_understood(change, id, "conductor_resume", json::Object{}.add("only", "hold")))
         own ? send_pause(change, id, own->reason, false) : resume_member(change, id);
-    change.wait(
-        id, [](const Report& report) { return report.pause.value_or(report::Pause{}).held != true; },
-        "is still drained");
+    change.wait(id, [&](const Report&) { return !has_hold(change.session.member(id)); }, "is still drained");
 }
 
 // Each operator first records the drain and then asks the others. So of two drains at once, at least one sees

@@ -18,11 +18,11 @@ void call_pause(Change& change, const std::string& id, const json::Object& order
 }  // namespace
 
 bool has_hold(const Member& member) {
-    return is_drained(member) && member.report->pause->held == true;
+    return is_held_by_guess(member) || (is_drained(member) && member.report->pause->held == true);
 }
 
 bool is_held_by_guess(const Member& member) {
-    return has_hold(member) && member.report->pause->held_by_guess;
+    return is_drained(member) && member.report->pause->held_by_guess;
 }
 
 std::optional<report::OwnPause> own_pause_of(const Member& member) {
