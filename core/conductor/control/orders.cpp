@@ -122,7 +122,7 @@ Orders::Effects Orders::pause(const OrderFacts& facts, OperatorRequestId request
     auto own = own_pause_of(state_.paused);
     if (order.hold) {
         // The option `paused` leaves no record. It applies at each start, so it counts only before the hold.
-        if (!record.held && !own && facts.paused) own.emplace();
+        if (!record.held && !own && facts.paused) own = OrderRecord::OwnPause{};
         if (!record.held) record = with_own_pause(record, {facts.wall, order.by, order.reason, true});
         record.held = true;
     } else if (!own || (order.described && (order.reason != own->reason || order.drain != own->drained))) {

@@ -117,7 +117,7 @@ public:
         for (const auto& one : wanted_ones) {
             if (is_trusted(one)) continue;
             require_not_withdrawn(one, "CA");
-            result = with_line_end(result) + one;
+            result = with_line_end(result).append(one);
         }
         if (drops_old_ && (waits || result != old->text))
             throw CommandError{"this member does not have its new certificate yet", first_without_flag};

@@ -169,7 +169,7 @@ std::string unit_problem(const config::PackagedChain& chain) {
         if (!key.starts_with("Standard") || colon == std::string::npos) continue;
         const auto folder = fs::path{value.substr(colon + 1)}.parent_path().string();
         if (!folder.contains('%') && !fs::exists(folder))
-            return "the folder " + folder + " of " + key + " is missing";
+            return text::concat("the folder ", folder, " of ", key, " is missing");
     }
     return {};
 }
